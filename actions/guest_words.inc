@@ -35,6 +35,7 @@ WORD("automatic", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainSetAutostart(do
 WORD("compose", LINE, 7, VM(0, virt_compose_json(libvirt, words)), NONE)
 WORD("compose", LINE, 6, VM(0, virt_compose(libvirt, words)), NONE)
 WORD("compose", LINE, 2, NONE, CT(0, compose))
+WORD("draft", LINE, 3, VM(BY_UUID | READS_XML, edit_draft(xml, words[0])), CT(0, draft))
 WORD("image", IMAGE, 2, VM(0, virt_write_image(words[0], words[1])), NONE)
 WORD("unpack", IMAGE, 3, NONE, CT(0, unpack))
 WORD("personalize", IMAGE, 2, NONE, CT(0, personalize))
@@ -114,6 +115,7 @@ WORD("running", LINE, 1, VM(EVEN_IF_AWAY, survey_running(libvirt)), ALL(running(
 WORD("users", LINE, 2, VM(EVEN_IF_AWAY, survey_users(libvirt, words)), ALL(search_one(argv, consider_user)))
 WORD("other-users", LINE, 3, VM(EVEN_IF_AWAY | MORE, survey_other_users(libvirt, words)), ALL(search_others(argv)))
 WORD("identify", LINE, 1, VM(NO_LIBVIRT, inspect_print_identity(words[0])), ALL(inspect_print_identity(argv[2])))
+WORD("reflinks", LINE, 2, VM(NO_LIBVIRT, inspect_print_reflinks(words[0], words[1])), ALL(inspect_print_reflinks(argv[2], argv[3])))
 WORD("grow", STEP, 2, VM(0, virt_grow(libvirt, words[0], words[1])), ALL(search_one(argv, grow_if_user)))
 WORD("vlan", STEP, 1, VM(NO_LIBVIRT, vlan_build(words[0])), ALL(vlan_build(argv[2])))
 

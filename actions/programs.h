@@ -65,6 +65,8 @@ enum program {
 	PROGRAM_BACKUP_SAVE,    /* its word `save`, which releases the guest by itself if the daemon dies */
 	PROGRAM_BACKUP_LVM,     /* its words that run LVM */
 	PROGRAM_FILE_LINE,      /* helper: essaim-files contents, asked by a tunnel; changes nothing */
+	PROGRAM_SNAPSHOT,       /* helper: pauses a guest and takes its snapshot (node/hand/snapshot/snapshot.h) */
+	PROGRAM_RESUME,         /* its word `resume`, which the hand runs by itself */
 	PROGRAM_COUNT
 };
 

@@ -157,6 +157,14 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .options = "", .lvm_lock = true, .finish = true,
 		.words = "snapshot drop sweep", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
+	[PROGRAM_SNAPSHOT] = {
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "", .lvm_lock = true, .finish = true,
+		.words = "take follow", .deadline = 5 * MINUTE, .output_max = MEGABYTES(16),
+	},
+	[PROGRAM_RESUME] = {
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .options = "",
+		.words = "resume", .deadline = 30 * SECOND, .output_max = KILOBYTES(16),
+	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",
 		.words = "inspect create publish remove release keep restore recover unrecover delete observe install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),

@@ -1,12 +1,14 @@
 #include "actions/verbs.h"
 
 #include "actions/backup/verb_backup.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/network/networks.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
 #include "actions/import/verb_vm_import.h"
 #include "actions/vm/edit/verb_vm_attach.h"
 #include "actions/vm/history/kept_successor.h"
+#include "actions/vm/migration/migration_live.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/ha/vm_wanted.h"
@@ -56,6 +58,7 @@ static const struct verb *const list[] = {
 	&verb_vm_migrate_live,
 	&verb_vm_migrate_container,
 	&verb_vm_migrate_snapshots,
+	&verb_vm_hand_over,
 	&verb_vm_shutdown,
 	&verb_vm_stop,
 	&verb_vm_reboot,
@@ -89,7 +92,11 @@ static const struct verb *const list[] = {
 	&verb_vm_confirm,
 	&verb_vm_revert,
 	&verb_revert_workflow,
+	&verb_revert_snapshot,
 	&verb_revert_state,
+	&verb_vm_snapshot,
+	&verb_snapshot_workflow,
+	&verb_vm_remove_snapshot,
 	&verb_evacuate_workflow,
 	&verb_restore_workflow,
 	&verb_create_workflow,

@@ -1980,6 +1980,8 @@ paths:
                 "nodes": {"type": "string", "description": "the only nodes it may run on, at most 16; 'any' allows all"}
                 "apart": {"type": "string", "description": "prefer hosts without guests of this group; 'none' leaves it"}
                 "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the guest on another node if its host fails"}
+                "failover": {"type": "string", "enum": ["fast", "normal"], "description": "fast: rely on DRBD instead of permits; includes --ha restart"}
+                "template": {"type": "string", "enum": ["yes", "no"], "description": "a template can be cloned, but not started"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2151,7 +2153,7 @@ paths:
   /v1/vms/{name}/clone:
     post:
       operationId: vmClone
-      summary: "make a full copy of a virtual machine"
+      summary: "make an independent copy of a virtual machine"
       x-command: vm clone
       x-role: admin
       parameters:
@@ -2166,6 +2168,7 @@ paths:
               properties:
                 "new": {"type": "string"}
                 "storage": {"type": "string", "description": "the storage of the new disks; default: that of each source"}
+                "snapshot": {"type": "string", "description": "clone this snapshot; the machine may be running"}
                 "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
@@ -2454,6 +2457,7 @@ paths:
                 "shutdown": {"type": "boolean", "description": "if it runs, shut it down and start it on the target"}
                 "storage": {"type": "array", "items": {"type": "string"}, "description": "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks, or all without --to"}
                 "format": {"type": "string", "enum": ["raw", "qcow2"], "description": "convert the copied disks"}
+                "leave_snapshots": {"type": "boolean", "description": "go on although snapshots stay on the old host"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
                 "retry_for": {"type": "string", "description": "how long an offline copy waits for its source; default 10m"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
@@ -2491,10 +2495,66 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/snapshot:
+    post:
+      operationId: vmSnapshot
+      summary: "take a snapshot of a machine or container"
+      x-command: vm snapshot
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "snapshot": {"type": "string"}
+                "keep": {"type": "integer", "description": "for a job: remove all but its newest N snapshots"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/remove-snapshot:
+    post:
+      operationId: vmRemoveSnapshot
+      summary: "delete a snapshot"
+      x-command: vm remove-snapshot
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "snapshot": {"type": "string"}
+                "forget": {"type": "boolean", "description": "drop only the record, if the storage is lost"}
+                "assume_unused": {"type": "boolean", "description": "go on although a host could not be asked whether a guest needs the data"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["snapshot"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/vms/{name}/states:
     get:
       operationId: vmHistory
-      summary: "list the kept states of a machine"
+      summary: "list the snapshots and other kept states of a machine"
       x-command: vm history
       x-role: viewer
       parameters:
@@ -2508,7 +2568,7 @@ paths:
   /v1/vms/{name}/revert:
     post:
       operationId: vmRevert
-      summary: "return a machine to a kept state"
+      summary: "return a machine to a snapshot or another kept state"
       x-command: vm revert
       x-role: admin
       parameters:
@@ -2521,7 +2581,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "to": {"type": "string", "description": "a state that 'vm history' lists"}
+                "to": {"type": "string", "description": "a state that 'vm history' lists, or the name of a snapshot"}
                 "confirm": {"type": "string", "description": "for scripts: the machine's name again"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
@@ -3177,6 +3237,7 @@ paths:
               additionalProperties: false
               properties:
                 "confirm": {"type": "string", "description": "the name again, instead of typing it when asked"}
+                "force": {"type": "boolean", "description": "also for a guest with fast fail-over"}
       responses:
         '200':
           description: Done.
@@ -4009,6 +4070,7 @@ components:
             required: [name, host, ha, armed, drbd]
             properties: {
               name: {type: string}, host: {type: string, nullable: true}, ha: {type: boolean}, armed: {type: boolean},
+              fast: {type: boolean},
               drbd: {type: string, nullable: true}, nodes: {type: array, items: {type: string}}, apart: {type: string}}
     BackupLine:
       anyOf:
@@ -4408,6 +4470,7 @@ components:
         pool: {type: string}
         network: {type: string}
         port: {type: integer}
+        capabilities: {type: array, items: {type: string}}
         all_nodes: {type: boolean}
         nodes: {type: array, items: {type: string}}
         seen:
@@ -4593,7 +4656,7 @@ components:
             required: [operation, owner, node, path, size, expires, expires_in_ms]
             properties: {
               operation: {type: integer}, owner: {type: string}, node: {type: string}, path: {type: string},
-              size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}}
+              size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}, snapshot: {type: string}}
     KeptStates:
       type: object
       required: [name, uuid, deleted, states, namesakes]
@@ -4612,7 +4675,11 @@ components:
               operation: {type: integer}
               command: {type: string}
               node: {type: string}
+              snapshot: {type: string, description: Its name; absent if the state is not a snapshot}
+              job: {type: string, description: The job that took the snapshot}
+              peer: {type: string, description: The other host that has the snapshot}
               whole: {type: boolean, description: False if a disk or the definition is missing or out of reach}
+              firmware_lost: {type: boolean, description: 'The host with the UEFI variables and TPM state of a snapshot is gone.'}
               out_of_reach: {type: boolean, description: The state needs a host that has left the cluster}
               age_ms: {type: integer}
               expires: {type: boolean}
@@ -4745,6 +4812,7 @@ components:
         cpus: {type: integer}
         persistent: {type: boolean}
         autostart: {type: boolean}
+        template: {type: boolean}
         backup_age_seconds: {type: integer, description: 'Of its last complete backup, if it has had one.'}
         order: {type: integer}
         ha: {type: string, enum: ['no', restart, not armed]}
@@ -4764,9 +4832,12 @@ components:
           type: string
           enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
                  no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write, maintenance, suspended]
+                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write, maintenance, suspended,
+                 host_silent, cut_off]
         ha_reason: {type: string}
         failover_to: {type: string}
+        failover: {type: string, enum: [normal, fast]}
+        failover_in_effect: {type: string, enum: [none, normal, fast]}
         nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}
         apart: {type: string, description: 'Its group, or empty.'}
         shares_host_with: {type: array, items: {type: string}, description: The other machines of its group on its host.}

@@ -139,7 +139,7 @@
 	RULE(REGISTRY_REFUSED, info, 0, "an operation's transaction at index {1} had a version conflict: nothing changed") \
 	RULE(REGISTRY_EPOCH, notice, 1, "a transaction of epoch {1} came after epoch {2} began: nothing changed") \
 	RULE(PERMIT, info, 0, "{subject} permits this node to run its HA machines") \
-	RULE(PERMIT_OVER, error, 1, "no master has renewed this node's permit: stopping its HA machines") \
+	RULE(PERMIT_OVER, error, 1, "no master has renewed this node's permit: stopping the HA machines that its watchdog guards") \
 	RULE(PERMIT_GIVEN, info, 0, "{subject} is permitted to run its HA machines") \
 	RULE(KV_CHANGED, debug, 0, "a key changed at index {1}")                                \
 	RULE(LEDGER_FULL, error, 1, "the cluster's ledger does not fit this node: raise ledger_size in [limits] to that of the other members and start essaimd again") \

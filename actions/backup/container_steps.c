@@ -13,12 +13,12 @@ const char *container_snapshot_obstacle(const struct engine_view *view, node_id 
 	struct storage_row storage;
 	bool declared = storage_find(view, disk->from.storage, &storage, NULL);
 	if (disk->from.kind != DISK_LVM || disk->from.shared ||
-	    (declared && storage.type != STORAGE_LVM && storage.type != STORAGE_LVM_THIN))
+	    (declared && (storage.shared || !storage_has(&storage, CAPABILITY_LOGICAL))))
 		return "its volume is not on local LVM, which has snapshots";
 	if (!declared)
 		return NULL;
 	struct storage_seen seen = storage_reported(view, node, &storage);
-	uint64_t least = disks_headroom(storage.type == STORAGE_LVM ? disk->size_bytes : seen.size);
+	uint64_t least = disks_headroom(storage_is_thick(&storage) ? disk->size_bytes : seen.size);
 	return seen.state == STORAGE_FINE && seen.free / 2 < least
 	           ? "its storage has too little free space for a snapshot"
 	           : NULL;

@@ -23,6 +23,7 @@
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/network/networks.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_preflight.h"
@@ -221,7 +222,8 @@ static uint64_t saved_id(const struct restorer *r, const json_t *saved)
 static bool had_path(const struct restorer *r, const struct disk_copy *disk, uint64_t path_id)
 {
 	static struct disk_list kept; /* too large for the stack */
-	for (uint32_t cursor = 0; kept_next(r->context->view, &cursor, &kept);) {
+	for (uint32_t cursor = 0;
+	     kept_next_about(r->context->view, &cursor, KEPT_TEXTS(r->disks.owner), &kept);) {
 		for (uint32_t i = 0; i < kept.count && strcmp(kept.owner, r->disks.owner) == 0;
 		     i++) {
 			if (kept.disks[i].id == disk->id &&
@@ -360,6 +362,8 @@ static int add_disk(struct restorer *r, const json_t *saved)
 		return status;
 	struct disk_copy *disk = &r->disks.disks[r->disks.count - 1];
 	bool replaces = strcmp(disk->from.path, NO_SOURCE) != 0;
+	if (fast_admit_storage(r->context->view, r->place.row, disk->to.storage, r->why) < 0)
+		return -EINVAL;
 	if (r->place.row != NULL && r->place.row->restart && !disk->to.shared &&
 	    disk->to.kind != DISK_DEVICE)
 		return REFUSE(-EINVAL,
@@ -375,7 +379,7 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	disk->size_bytes = (uint64_t)size;
 	disk->data_bytes = (uint64_t)data;
 	struct disk_change *change = &r->changes.list[r->changes.count++];
-	*change = (struct disk_change){.path = disk->to.path, .block = disk->to.kind != DISK_FILE};
+	disk_change_to(change, &disk->to);
 	say(change->label, sizeof change->label, "%s", backup_text(saved, "target"));
 	return 0;
 }

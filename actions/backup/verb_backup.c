@@ -129,9 +129,11 @@ static BUILD(reach)
 /* Node names are stored, since a restore may be on another cluster. */
 static json_t *settings_of(const struct engine_view *view, const struct vm_row *row)
 {
-	return json_pack("{s:s, s:b, s:i, s:b, s:o, s:s}", "tags", row->tags, "autostart",
-	                 row->autostart, "order", (int)row->order, "ha", row->restart, "nodes",
-	                 placement_nodes_json(view, row, true), "apart", row->placement.apart);
+	return json_pack("{s:s, s:b, s:i, s:b, s:o, s:s, s:s*, s:o*}", "tags", row->tags,
+	                 "autostart", row->autostart, "order", (int)row->order, "ha", row->restart,
+	                 "nodes", placement_nodes_json(view, row, true), "apart",
+	                 row->placement.apart, "failover", row->fast ? "fast" : NULL, "template",
+	                 row->is_template ? json_true() : NULL);
 }
 
 static json_t *excluded_ids(CONTEXT, const struct vm_row *row)

@@ -352,6 +352,17 @@ static void apply_ha(const struct engine_view *view, struct vm_row *row, struct 
 	say_more(why->text, sizeof why->text, text);
 }
 
+static void apply_fast_failover(const struct engine_view *view, struct vm_row *row,
+                                struct step_why *why)
+{
+	struct step_why ignored;
+	row->fast = view_level(view) >= VM_FAST_LEVEL;
+	row->fast = row->fast && vm_can_fail_over(view, row, &ignored);
+	if (!row->fast)
+		say_more(why->text, sizeof why->text,
+		         "it had fast fail-over, which is not possible here");
+}
+
 static void apply_settings(CONTEXT, struct vm_row *row, struct step_why *why)
 {
 	char text[SETTINGS_TEXT_MAX] = "";
@@ -362,10 +373,14 @@ static void apply_settings(CONTEXT, struct vm_row *row, struct step_why *why)
 	if (strlen(tags) <= VM_TAGS_MAX && vm_tags_legal(tags))
 		say(row->tags, sizeof row->tags, "%s", tags);
 	row->autostart = json_is_true(json_object_get(settings, "autostart"));
+	row->is_template = json_is_true(json_object_get(settings, "template")) &&
+	                   view_level(context->view) >= VM_TEMPLATE_LEVEL;
 	row->order = order > 0 && order <= VM_ORDER_MAX ? (uint32_t)order : 0;
 	apply_placement(context->view, settings, row, why);
 	if (json_is_true(json_object_get(settings, "ha")))
 		apply_ha(context->view, row, why);
+	if (row->restart && strcmp(backup_text(settings, "failover"), "fast") == 0)
+		apply_fast_failover(context->view, row, why);
 	json_decref(settings);
 }
 

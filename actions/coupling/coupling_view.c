@@ -152,6 +152,14 @@ static uint64_t generation_id(void *context)
 	                  bytes_hash((struct bytes){status.cluster.bytes, sizeof status.cluster.bytes}, 0));
 }
 
+static bool was_seized(void *context)
+{
+	struct coupling *c = context;
+	struct status_view status;
+	gossip_status(c->gossip, &c->now, &status);
+	return status.generation.number > 1;
+}
+
 static uint32_t level(void *context)
 {
 	struct coupling *c = context;
@@ -161,5 +169,5 @@ static uint32_t level(void *context)
 void view_fill(struct coupling *c)
 {
 	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
-	                               c->settings.engine.weakened, level, keep_sources, generation_id, next_departed, maintenance};
+	                               c->settings.engine.weakened, level, keep_sources, generation_id, next_departed, maintenance, was_seized};
 }

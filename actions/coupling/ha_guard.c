@@ -56,6 +56,7 @@ static void add(struct ha *ha, const struct engine_view *view,
 	} else {
 		*m = (struct ha_machine){.uuid = row->uuid,
 		                         .wanted = row->wanted,
+		                         .exempt = row->fast && !vm_armed(row),
 		                         .report_is_current = true,
 		                         .ran = ha_listed(g->ran.list, g->ran.count, &row->uuid)};
 		g->told = false;
@@ -72,6 +73,12 @@ static void add(struct ha *ha, const struct engine_view *view,
 	if (m->migrating && !m->in_transit && !ha_is_self(ha, row->node))
 		m->interrupted = m->interrupted || vm_reported_interrupted(view, row);
 	m->armed = vm_armed(row);
+	if (m->fast != row->fast) {
+		m->arm_at = m->check_at = 0;
+		m->reported = false;
+	}
+	m->fast = row->fast;
+	m->fast_armed = row->fast_armed;
 	if (m->wanted != row->wanted) {
 		m->wanted = row->wanted;
 		m->report_is_current = m->powered_off = false;
@@ -147,7 +154,7 @@ static void update_exempt(struct ha *ha, const struct engine_view *view,
 {
 	struct ha_guard *g = &ha->guard;
 	for (struct ha_machine *m = g->list; m < g->list + g->count; m++) {
-		bool stays = g->maintenance.may_release ||
+		bool stays = g->maintenance.may_release || m->fast ||
 		             (m->immovable && (m->exempt || ha_arming_is_over(ha, view, permit,
 		                                                              m->immovable_since)));
 		bool exempt = stays && !m->armed;
@@ -213,12 +220,14 @@ static void arm(struct ha *ha, struct ha_machine *m, bool records, instant now)
 {
 	const struct ha_guard *g = &ha->guard;
 	const struct ha_operation *open = ha_operation_on(ha, &m->uuid);
-	bool possible = g->good && !m->immovable;
+	bool possible = (g->good || m->fast) && !m->immovable;
 	bool arriving = records && m->armed && !g->good && g->why[0] != '\0' && !m->ran &&
 	                !m->migrating && open != NULL && open->starts;
 	bool due = m->armed ? m->immovable || arriving || now >= g->good_at + DISARM_AFTER
 	                    : possible || !m->reported;
-	if (!due || !g->answered || !m->current_key || now < m->arm_at ||
+	if (m->fast)
+		due = m->fast_armed ? m->immovable : due || possible;
+	if (!due || !(g->answered || m->fast) || !m->current_key || now < m->arm_at ||
 	    now - FACT_DELAY < g->seen_since)
 		return;
 	m->reported = !possible;

@@ -18,7 +18,8 @@
 struct ha_machine {
 	struct vm_uuid uuid;
 	char name[VM_NAME_MAX + 1];
-	bool armed;   /* according to the ledger */
+	bool armed;            /* according to the ledger */
+	bool fast, fast_armed; /* likewise */
 	bool leaving; /* placed elsewhere but not armed there: if that start fails, it comes back */
 	bool migrating;  /* from or to this host, which guards it wherever it is placed */
 	bool in_transit; /* migrating, and to be restarted even if this host last reported it off */
@@ -98,12 +99,14 @@ struct ha_task {
 	char name[VM_NAME_MAX + 1];
 	node_id host;
 	uint32_t order;
-	bool own, ha, armed, at_boot;
+	bool own, ha, armed, fast, at_boot;
 	struct vm_decision decision;
 };
 
 struct ha_reconciler {
 	bool has_fence;
+	bool fast_host_fails; /* The verdict or DRBD's report on a fast guest's host is about to
+	                         come. */
 	uint32_t attempt_count, task_count;
 	struct ha_suspect suspects[HA_SUSPECTS_MAX];
 	struct placement_hosts *hosts; /* the survey of this step; NULL: none was needed yet */

@@ -12,11 +12,13 @@
 
 #include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
 
 #define BY_MASTER "master, its host being silent"
 #define ALERT (100 * MILLISECOND) /* between steps while a machine is down */
+#define FAST_ALERT (10 * SECOND)  /* for that long after a fast guest's host has gone silent */
 #define RETRY (5 * SECOND)
 #define RETRY_SLOWLY (20 * SECOND) /* Endless failures must not flood the audit log. */
 #define QUICK_ATTEMPTS 8
@@ -140,7 +142,10 @@ static void see_foreign(struct ha *ha, const struct engine_view *view, const str
                         const struct now *now, struct vm_situation *s)
 {
 	struct engine_member host;
-	s->proof = leave_proof_of_vm(view, row);
+	s->proof = leave_proof_to_start(view, row);
+	if (s->fast && view_member_by_id(view, row->node, &host) && host.state != REACHABLE &&
+	    host.since < FAST_ALERT)
+		ha->reconciler.fast_host_fails = true;
 	if (s->proof == LEAVE_ASKED)
 		return;
 	/* After a power failure there is no report. The machine counts as running, but that
@@ -165,7 +170,8 @@ static bool decide(struct ha *ha, const struct engine_view *view, const struct v
 {
 	const struct ha_attempt *attempt = attempt_find(&ha->reconciler, &row->uuid);
 	struct vm_situation s = {.ha = row->restart,
-	                         .armed = vm_armed(row),
+	                         .armed = vm_fails_over(row),
+	                         .fast = row->fast_armed,
 	                         .wanted = row->wanted,
 	                         .locked = ha_operation_on(ha, &row->uuid) != NULL,
 	                         .maintenance = maintenance_id(view) != 0,
@@ -185,6 +191,7 @@ static bool decide(struct ha *ha, const struct engine_view *view, const struct v
 	                        .own = s.own,
 	                        .ha = s.ha,
 	                        .armed = s.armed,
+	                        .fast = s.fast,
 	                        .at_boot = s.due_at_boot,
 	                        .decision = vm_reconcile(&s)};
 	memcpy(out->name, row->name, sizeof out->name);
@@ -357,7 +364,7 @@ static bool holds_back_later_orders(struct ha *ha, const struct ha_task *task, i
 	if (!vm_status_is_down(status) || status == VM_STATUS_NO_TARGET || attempt == NULL)
 		return false;
 	if (status == VM_STATUS_PERMIT_WAIT || status == VM_STATUS_NEEDS_PROOF ||
-	    status == VM_STATUS_SUSPENDED)
+	    status == VM_STATUS_SUSPENDED || status == VM_STATUS_HOST_SILENT)
 		return false; /* Its new host is silent too, so the first attempt has failed. */
 	if (attempt->fails_over && task->own && status != VM_STATUS_LOCKED)
 		return false; /* It has moved to the master, and only libvirt's report is missing.
@@ -370,7 +377,8 @@ static bool holds_back_later_orders(struct ha *ha, const struct ha_task *task, i
 static bool is_about_to_leave(const struct engine_view *view, const struct ha_task *task)
 {
 	if (task->own || !task->armed || task->decision.status == VM_STATUS_NO_TARGET ||
-	    task->decision.status == VM_STATUS_SUSPENDED)
+	    task->decision.status == VM_STATUS_SUSPENDED ||
+	    task->decision.status == VM_STATUS_HOST_SILENT)
 		return false;
 	return task->decision.status != VM_STATUS_PERMIT_WAIT ||
 	       view->permit_wait(view->context, task->host) <= SECOND;
@@ -389,6 +397,7 @@ duration ha_reconcile_step(struct ha *ha, const struct engine_view *view, const 
 	bool decides = own || (any && status.self_master);
 	r->task_count = 0;
 	r->hosts = NULL;
+	r->fast_host_fails = false;
 	forget_attempts(r, now->boot);
 	for (uint32_t cursor = 0;
 	     decides && r->task_count < HA_MACHINES_MAX && vm_next(view, &cursor, &ha->kept);)
@@ -407,5 +416,5 @@ duration ha_reconcile_step(struct ha *ha, const struct engine_view *view, const 
 	ha_maintenance_confirm(ha, view);
 	bool may_fence_soon =
 	    any && r->has_fence && status.members_reachable < status.members_total;
-	return alert || may_fence_soon ? ALERT : SECOND;
+	return alert || may_fence_soon || r->fast_host_fails ? ALERT : SECOND;
 }

@@ -62,8 +62,9 @@ static struct vm_answer plan_machine(struct ha *ha, struct planner *p, const str
 	const struct placement_host *host = placement_best(p->hosts, m->options.memory, 0);
 	if (ha->guard.maintenance.on) {
 		answer.status = VM_STATUS_MAINTENANCE;
-	} else if (!task->armed || !ha_guards(ha, now, &task->uuid, &ignored)) {
-		answer.status = task->armed && m->hosts_mark != 0 && ha->guard.good
+	} else if (!task->armed ||
+	           (task->fast ? m->immovable : !ha_guards(ha, now, &task->uuid, &ignored))) {
+		answer.status = task->armed && !task->fast && m->hosts_mark != 0 && ha->guard.good
 		                    ? VM_STATUS_UNKNOWN
 		                    : VM_STATUS_NOT_ARMED;
 	} else if (!ha->status.has_majority) {

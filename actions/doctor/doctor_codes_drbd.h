@@ -45,7 +45,7 @@
 	     "Reads and writes hang or fail there. The cause is 'drbdadm suspend-io', fencing, lost quorum or no usable disk.", \
 	     "essaim drbd show {detail}") \
 	CODE(110, DRBD_FROZEN, STORAGE, ERROR, "I/O on {detail} is frozen on {about}, because no master can record that it continues without its peer", \
-	     "It resumes when the other host is back, or when there is a master that knows this copy. Resume it manually only if the other host stays off.", \
+	     "It resumes when the other host is back, or when there is a master that knows this copy. Resume it manually only if the other host stays off. A fast guest is paused meanwhile and may have run there, so it needs --force.", \
 	     "essaim drbd resume {first}   # on {about}") \
 	CODE(111, DRBD_NO_DATA, STORAGE, ERROR, "{detail} has no usable copy within reach of {about}", \
 	     "I/O waits until the link or a disk works again. If neither can, or it still waits, stop the machine, and start it on the host that has the data.", \
@@ -91,7 +91,10 @@
 	     "essaim drbd verify {first}   # accepts the present data") \
 	CODE(125, DRBD_WRITE_FAILED, STORAGE, ERROR, "a write of the machine '{detail}' on {about} has failed, so its disk may refuse all further writes", \
 	     "No copy could take the write. QEMU then distrusts the host's cache until it is restarted, even if the disks work again. A reboot inside the guest is not enough.", \
-	     "essaim vm stop {quoted}; essaim vm start {quoted}")
+	     "essaim vm stop {quoted}; essaim vm start {quoted}") \
+	CODE(126, DRBD_STUCK, STORAGE, ERROR, "DRBD on {about} has not responded to commands for {1ms}", \
+	     "No resource can be changed there. Either a disk hangs, or the kernel module is deadlocked. If the disks respond, shut down the guests that still work and reset that host.", \
+	     "cat /proc/drbd; ps -eo pid,stat,wchan:20,args | grep -w D; dmesg | tail   # on {about}")
 /* clang-format on */
 
 #endif

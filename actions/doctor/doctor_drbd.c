@@ -6,6 +6,7 @@
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/split_state.h"
 #include "actions/storage/storage_rows.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
 
@@ -107,7 +108,9 @@ static void add_of_host(struct problems *p, node_id host, int side)
 	struct drbd_local local = drbd_local_of(seen);
 	bool unmarked = side >= 0 && row->copies[side].outdated == 0;
 	bool last_good = unmarked && row->copies[1 - side].outdated != 0;
-	bool no_claim = side < 0 || drbd_is_uncompared(row) || (unmarked && !p->drbd->has_master);
+	bool no_claim = side < 0 || drbd_is_uncompared(row) ||
+	                (unmarked && (!p->drbd->has_master ||
+	                              fast_takeover_may_be_lost(p->drbd->view, row, side)));
 	if (row->kind == DRBD_PER_DISK && drbd_is_frozen(&local) && no_claim)
 		add(p, DOCTOR_DRBD_FROZEN, host);
 	else if ((local.primary || (local.diskless && (local.peer_diskless || last_good))) &&

@@ -14,6 +14,7 @@ struct patient_drbd {
 	const struct engine_view *view;
 	node_id self;
 	bool has_master;
+	const struct drbd_head *head;    /* this host's report, or NULL */
 	const char *configuration_error; /* NULL: none is known */
 	/* Why this host cannot bring that resource up or connect it; NULL: it can. */
 	const char *(*failure)(const char *resource);

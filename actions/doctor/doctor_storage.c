@@ -159,6 +159,8 @@ void doctor_storage(struct exam *exam)
 		exam_find(exam, DOCTOR_HAND_GONE, SEVERITY_ERROR, exam_self(exam)->view.id, p->hand_gone_for, 0, NULL);
 	if (p->drbd_tools_missing)
 		exam_find(exam, DOCTOR_DRBD_TOOLS, SEVERITY_ERROR, exam_self(exam)->view.id, 0, 0, NULL);
+	if (p->drbd != NULL && p->drbd->head != NULL && p->drbd->head->state == INVENTORY_STUCK)
+		exam_find(exam, DOCTOR_DRBD_STUCK, SEVERITY_ERROR, p->drbd->self, exam->now_wall - p->drbd->head->since_wall, 0, NULL);
 	if (p->lvm != NULL)
 		judge_lvm(exam, p->lvm, p->volumes);
 	for (uint32_t i = 0; i < p->storage_count; i++)

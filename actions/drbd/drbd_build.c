@@ -32,8 +32,8 @@ static int plan_hosts(const struct engine_view *view, const struct storage_row *
 	struct engine_member host;
 	struct storage_row declared;
 	char id[17];
-	bool one_suffices =
-	    storage_find(view, storage->name, &declared, NULL) && declared.type == STORAGE_DRBD;
+	bool one_suffices = storage_find(view, storage->name, &declared, NULL) &&
+	                    storage_has(&declared, CAPABILITY_REPLICATED_VOLUMES);
 	for (int side = 0; one_suffices && side < 2; side++) {
 		if (!drbd_host_is_absent(view, storage->nodes[side]))
 			continue;
@@ -269,7 +269,8 @@ bool drbd_reserve_volume(CONTEXT, const char *storage, const char *volume, uint6
 		return other.operation == context->operation->number ||
 		       DRBD_REFUSE(why, false, "the volume '%s/%s' exists already", storage,
 		                   volume);
-	if (!storage_find(context->view, storage, &mirror, NULL) || mirror.type != STORAGE_DRBD)
+	if (!storage_find(context->view, storage, &mirror, NULL) ||
+	    !storage_has(&mirror, CAPABILITY_REPLICATED_VOLUMES))
 		return DRBD_REFUSE(why, false, "the storage '%s' was removed", storage);
 	say(row.storage, sizeof row.storage, "%s", storage);
 	say(row.volume, sizeof row.volume, "%s", volume);
@@ -278,9 +279,57 @@ bool drbd_reserve_volume(CONTEXT, const char *storage, const char *volume, uint6
 
 /* ---- building ---- */
 
+static struct disk_list list; /* large, and used for the length of one call */
+
+/* The disk whose blocks the next resource of that word shares, or NULL. */
+static const struct disk_copy *next_clone(CONTEXT, const char *word)
+{
+	struct drbd_row row;
+	uint32_t count =
+	    drbd_turn(context, word, &row) && disks_of(context, &list) ? list.count : 0;
+	for (const struct disk_copy *disk = list.disks; disk < list.disks + count; disk++) {
+		if (disk->shares && strcmp(disk->to.storage, row.storage) == 0 &&
+		    strcmp(disk->to.volume, row.volume) == 0)
+			return disk;
+	}
+	return NULL;
+}
+
 BUILD(drbd_create_copy)
 {
-	return drbd_call_each(context, PROGRAM_DRBD_LVM, "create", out, why);
+	struct drbd_row row, origin;
+	const struct disk_copy *clone = next_clone(context, "create");
+	if (clone == NULL || !drbd_turn(context, "create", &row))
+		return drbd_call_each(context, PROGRAM_DRBD_LVM, "create", out, why);
+	if (!drbd_call(context, PROGRAM_DRBD_LVM, "create-clone", &row, out, why))
+		return false;
+	command_word(out, view_known_as(context->view, list.target) == context->self ? "source"
+	                                                                             : "peer");
+	if (clone->padded) {
+		command_word(out, "%s", clone->from.path);
+		command_word(out, "%s", clone->from.tag);
+		return true;
+	}
+	int side = drbd_of_path(context->view, clone->from.path, &origin, NULL)
+	               ? drbd_side_of(context->view, &origin, context->self)
+	               : -1;
+	if (side < 0)
+		return DRBD_REFUSE(why, false, "this node has no copy of %s", clone->from.path);
+	command_word(out, "%s", origin.copies[side].backing);
+	command_word(out, "%s", origin.copies[side].tag);
+	command_word(out, "%s", origin.name);
+	return true;
+}
+
+JUDGE(drbd_copy_created)
+{
+	char answer[4];
+	bool equal = result->out.size > 0 &&
+	             memo_get((const char *)result->out.data, "equal", answer, sizeof answer);
+	if (!equal && next_clone(context, "create") != NULL &&
+	    !memo_set(context->memo, DRBD_CLONES_DIFFER, "yes"))
+		return verdict_why(why, STEP_FAILED, "the operation's saved state is too large");
+	return drbd_each_done(context, result, why);
 }
 
 BUILD(drbd_start_copy)
@@ -295,7 +344,11 @@ BUILD(drbd_first_sync)
 	              drbd_answer_is(context->memo, row.copies[0].node, "zeroed", "yes") &&
 	              drbd_answer_is(context->memo, row.copies[1].node, "zeroed", "yes");
 	bool built = drbd_call_each(context, PROGRAM_DRBD_WAIT, "first-sync", out, why);
-	command_word(out, zeroed ? "skip" : "full");
+	if (next_clone(context, "first-sync") != NULL)
+		command_word(out,
+		             volume_memo_is(context, DRBD_CLONES_DIFFER, "yes") ? "send" : "skip");
+	else
+		command_word(out, zeroed ? "skip" : "full");
 	return built;
 }
 

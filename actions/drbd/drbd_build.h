@@ -18,6 +18,8 @@
 #include "actions/drbd/drbd_steps.h"
 
 #define DRBD_ONE_COPY "there is only one copy until the other host is back or replaced"
+/* In the memo: resources that share blocks with their sources need a full synchronization. */
+#define DRBD_CLONES_DIFFER "d.differ"
 #define DRBD_TOO_LARGE "a DRBD volume can have at most 512T"
 
 /* One bit for each slot (proto/records/drbd_row.h). */
@@ -68,6 +70,7 @@ CHECK(drbd_survey_due);
 BUILD(drbd_survey);
 JUDGE(drbd_surveyed_last);
 BUILD(drbd_create_copy);
+JUDGE(drbd_copy_created);
 BUILD(drbd_start_copy);
 BUILD(drbd_first_sync);
 BUILD(drbd_open_new);
@@ -79,8 +82,11 @@ BUILD(drbd_open_new);
 		.cancellable = true, .timeout = LVM_TIMEOUT                                        \
 	}
 #define DRBD_CREATE_STEP(at, when)                                                                 \
-	DRBD_STEP("create a DRBD copy", at, drbd_create_copy, .check = (when),                     \
-	          .undo = {drbd_destroy, drbd_each_done}, .timeout = LVM_TIMEOUT)
+	{                                                                                          \
+		.name = "create a DRBD copy", .where = (at), .check = (when),                      \
+		.act = {drbd_create_copy, drbd_copy_created},                                      \
+		.undo = {drbd_destroy, drbd_each_done}, .resumable = true, .timeout = LVM_TIMEOUT  \
+	}
 /* Undoing DRBD_CREATE_STEP also removes the effects of these. */
 #define DRBD_NEW_STEP_IF(when, title, at, build)                                                   \
 	DRBD_STEP(title, at, build, .check = (when), .harmless = true, .cancellable = true,        \

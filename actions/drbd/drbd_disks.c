@@ -10,7 +10,8 @@ static struct disk_list list; /* large, and used for the length of one call */
 static bool is_replicated(const struct engine_view *view, const struct disk_end *end,
                           struct storage_row *out)
 {
-	return storage_find(view, end->storage, out, NULL) && out->type == STORAGE_DRBD;
+	return storage_find(view, end->storage, out, NULL) &&
+	       storage_has(out, CAPABILITY_REPLICATED_VOLUMES);
 }
 
 int drbd_disks_plan(const struct plan_context *context, struct operation_plan *out,
@@ -61,10 +62,10 @@ struct drbd_access drbd_disk_access(const struct engine_view *view, const char *
 {
 	struct storage_row stack;
 	struct drbd_row row;
-	bool managed =
-	    drbd_of_path(view, path, &row, NULL) ||
-	    (storage_find(view, storage, &stack, NULL) && stack.type == STORAGE_DRBD_LVM &&
-	     drbd_find(view, stack.source, &row, NULL));
+	bool managed = drbd_of_path(view, path, &row, NULL) ||
+	               (storage_find(view, storage, &stack, NULL) &&
+	                storage_has(&stack, CAPABILITY_REPLICATED_GROUP) &&
+	                drbd_find(view, stack.source, &row, NULL));
 	return managed ? drbd_access_of(view, &row, use) : (struct drbd_access){0};
 }
 

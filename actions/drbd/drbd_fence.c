@@ -134,6 +134,8 @@ enum drbd_answer drbd_outdate_peer(struct drbd_row *row, uint64_t version, int s
 	if (per_disk && request == DRBD_CLAIM && peer_has_machine)
 		return DRBD_PEER_HAS_MACHINE;
 	*mark = (*mark > version ? *mark : version) + 1;
+	if (request == DRBD_CLAIM && row->copies[1 - side].takeover == DRBD_TAKEOVER_PENDING)
+		row->copies[1 - side].takeover = DRBD_TAKEOVER_DONE;
 	return DRBD_GRANTED;
 }
 
@@ -142,6 +144,7 @@ bool drbd_clear_peer(struct drbd_row *row, int side, uint64_t mark)
 	if (mark == 0 || row->copies[1 - side].missing || row->copies[1 - side].outdated != mark)
 		return false;
 	row->copies[1 - side].outdated = 0;
+	row->copies[1 - side].takeover = DRBD_TAKEOVER_NONE;
 	if ((int)row->retired_side != side)
 		row->retired.outdated = 0;
 	return true;

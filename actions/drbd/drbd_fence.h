@@ -11,6 +11,7 @@
  *   2. Every commit gives the mark a new value, even if the copy was marked already.
  *   3. Only the other host clears a mark. It reads the value, then sees that copy current, and
  *      names the value in its request. A request that a later claim overtook therefore fails.
+ *      The exception is a mark that no host has asked for: see drbd_takeover.h.
  *   4. A classic stack does not freeze, so both its copies can be marked.
  *   5. A disk whose metadata shows that it went on alone marks its peer, in any role.
  *   6. DRBD does not freeze when a disk fails, and cannot record that on the disk. Its host notes

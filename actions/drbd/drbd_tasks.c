@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/drbd/drbd_takeover.h"
 #include "proto/text/text.h"
 
 #define REPORT_DELAY (2 * SECOND) /* a machine may be reported just after its start has ended */
@@ -157,6 +158,38 @@ static void note_row(const struct drbd_situation *s, struct drbd_progress *p)
 	p->connect_request = row->connect_request;
 }
 
+/* ---- a guest with fast fail-over ---- */
+
+static void note_guest(const struct drbd_situation *s, struct drbd_progress *p)
+{
+	enum drbd_takeover takeover = s->row->copies[s->side].takeover;
+	bool fast = s->fast_guest[0] != '\0', cut_off = drbd_is_cut_off(&s->local);
+	clock_state(&p->stray_since,
+	            s->has_master && s->fast_guest_left && !s->machine_busy &&
+	                takeover != DRBD_TAKEOVER_PENDING && (s->machine_runs || cut_off),
+	            s->now);
+	uint64_t watched = fast ? text_hash(s->fast_guest, 0) << 3 | 4 : 0;
+	watched |= fast ? (uint64_t)s->machine_runs << 1 | cut_off : 0;
+	p->timeouts_due |= fast != (p->watched != 0);
+	/* Without a report of DRBD, only essaim-drbd can tell whether the guest is cut off. */
+	p->watch_due |= watched != p->watched || (fast && s->machine_runs && !s->local.up);
+	if (watched != p->watched && p->not_before[DRBD_TASK_WATCH_GUEST] != NEVER)
+		p->not_before[DRBD_TASK_WATCH_GUEST] = 0;
+	p->watched = watched;
+}
+
+static enum drbd_task guest_task(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	enum drbd_takeover takeover = s->row->copies[s->side].takeover;
+	if ((s->has_master && takeover == DRBD_TAKEOVER_DONE && drbd_is_cut_off(&s->local)) ||
+	    has_lasted(p->stray_since, DRBD_REPAIR_DELAY, s->now))
+		return DRBD_TASK_DISCARD;
+	/* The old instance stays paused even if the setting has changed since the takeover. */
+	bool may_forget = s->has_master && takeover == DRBD_TAKEOVER_NONE;
+	return p->watch_due && (p->watched != 0 || may_forget) ? DRBD_TASK_WATCH_GUEST
+	                                                       : DRBD_TASK_NONE;
+}
+
 /* ---- the marks in the ledger ---- */
 
 static enum drbd_task mark_task(const struct drbd_situation *s)
@@ -173,8 +206,8 @@ static enum drbd_task mark_task(const struct drbd_situation *s)
 		return DRBD_TASK_NONE;
 	if (drbd_is_frozen(&s->local) && !classic && !s->split)
 		return DRBD_TASK_RESUME;
-	return !peer_outdated(s) && drbd_peer_misses_writes(&s->local) ? DRBD_TASK_REPORT
-	                                                               : DRBD_TASK_NONE;
+	bool marked = peer_outdated(s) && !drbd_mark_is_provisional(&s->row->copies[1 - s->side]);
+	return !marked && drbd_peer_misses_writes(&s->local) ? DRBD_TASK_REPORT : DRBD_TASK_NONE;
 }
 
 /* ---- the role ---- */
@@ -225,6 +258,13 @@ static bool handshake_would_fail(const struct drbd_situation *s)
 	       !s->migrating;
 }
 
+/* A connection would release the writes of the old instance. */
+static bool peer_may_have_old_guest(const struct drbd_situation *s)
+{
+	return s->row->copies[1 - s->side].takeover != DRBD_TAKEOVER_NONE &&
+	       (s->peer.primary || !s->peer.up || !s->may_request);
+}
+
 /* Until the peer is marked, a Primary without it would only freeze. */
 static bool keeps_peer_out(const struct drbd_situation *s, const struct drbd_progress *p)
 {
@@ -246,12 +286,22 @@ static enum drbd_task urgent_task(const struct drbd_situation *s, const struct d
 	           : DRBD_TASK_NONE;
 }
 
+/*
+ * A thaw connects anew. If the other Primary's disk fails again in that moment, DRBD 8.4 repeats
+ * its failed request without a disk, and its worker crashes. The idle side of a migration therefore
+ * fails its I/O instead.
+ */
+static bool may_thaw(const struct drbd_situation *s)
+{
+	return s->row->kind == DRBD_PER_DISK && !(s->placed_elsewhere && s->local.diskless);
+}
+
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	bool hit_bad_sector =
 	    s->peer_unreadable && s->local.primary && s->local.suspended && s->local.connected;
 	if (hit_bad_sector || has_lasted(p->stalled_since, DRBD_REPAIR_DELAY, s->now))
-		return s->row->kind == DRBD_PER_DISK ? DRBD_TASK_THAW : DRBD_TASK_NONE;
+		return may_thaw(s) ? DRBD_TASK_THAW : DRBD_TASK_NONE;
 	if (s->row->disconnected)
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
@@ -259,7 +309,8 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 	if (p->unreadable && s->local.connected && !s->local.diskless) /* Its resync is paused. */
 		return DRBD_TASK_RECONNECT;
 	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now) &&
-	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p);
+	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p) &&
+	           !peer_may_have_old_guest(s);
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
 }
 
@@ -296,7 +347,7 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 	bool left_alone = s->row->disconnected && !(s->local.primary && s->local.suspended);
 	uint32_t doublings = p->attachments < ATTACH_DOUBLINGS ? p->attachments : ATTACH_DOUBLINGS;
 	/* A thaw repeats the waiting writes. After an attachment they could only fail. */
-	bool thaw_first = p->stalled_since != 0 && s->row->kind == DRBD_PER_DISK;
+	bool thaw_first = p->stalled_since != 0 && may_thaw(s);
 	bool resync_would_fail = s->peer_unreadable && s->local.connected && !peer_outdated(s) &&
 	                         (self_outdated(s) || s->local.peer_up_to_date);
 	if (left_alone || thaw_first || resync_would_fail ||
@@ -339,7 +390,7 @@ static bool must_come_up(const struct drbd_situation *s, const struct drbd_progr
 }
 
 /* In the order of their priority. */
-enum concern { MARKS, URGENT, ROLE, CONFIGURATION, CONNECTION, DISK, REQUEST, CONCERNS };
+enum concern { GUEST, MARKS, URGENT, ROLE, CONFIGURATION, CONNECTION, DISK, REQUEST, CONCERNS };
 
 static void find_local_tasks(const struct drbd_situation *s, struct drbd_progress *progress,
                              enum drbd_task wanted[CONCERNS])
@@ -349,8 +400,11 @@ static void find_local_tasks(const struct drbd_situation *s, struct drbd_progres
 	note_use(s, progress);
 	note_difference(s, progress);
 	note_row(s, progress);
+	note_guest(s, progress);
 	/* Bringing it up also proves that a resource of this name is the row's. */
 	wanted[MARKS] = must_come_up(s, progress) ? DRBD_TASK_BRING_UP : mark_task(s);
+	if (progress->brought_up || s->machine_runs)
+		wanted[GUEST] = guest_task(s, progress);
 	if (!progress->brought_up || !s->local.up)
 		return;
 	wanted[URGENT] = urgent_task(s, progress);
@@ -384,6 +438,7 @@ void drbd_task_begun(struct drbd_progress *progress, enum drbd_task task)
 	progress->adjust_due &= task != DRBD_TASK_ADJUST;
 	progress->probe_paused &= task != DRBD_TASK_RECONNECT;
 	progress->announce_due &= task != DRBD_TASK_ANNOUNCE;
+	progress->watch_due &= task != DRBD_TASK_WATCH_GUEST;
 }
 
 void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant now)
@@ -400,6 +455,10 @@ void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant
 		progress->attached_at = now;
 		progress->diskless_since = 0;
 		progress->attachments++;
+	}
+	if (task == DRBD_TASK_WATCH_GUEST) {
+		progress->adjust_due |= progress->timeouts_due;
+		progress->timeouts_due = false;
 	}
 	if (task == DRBD_TASK_RECONNECT)
 		progress->standalone_since = 0;
@@ -433,5 +492,6 @@ void drbd_task_failed(struct drbd_progress *progress, enum drbd_task task, insta
 		        << (repeats < REQUEST_DOUBLINGS ? repeats : REQUEST_DOUBLINGS);
 	progress->adjust_due |= task == DRBD_TASK_ADJUST;
 	progress->announce_due |= task == DRBD_TASK_ANNOUNCE;
+	progress->watch_due |= task == DRBD_TASK_WATCH_GUEST;
 	progress->not_before[task] = now + pause;
 }

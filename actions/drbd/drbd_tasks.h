@@ -4,6 +4,8 @@
  *
  *     state                                    step
  *     down                                     bring it up
+ *     its guest has failed over from here      discard the old instance
+ *     cut off under a fast guest, or back      pause or continue that guest
  *     frozen for fencing                       claim, then resume
  *     has writes that the peer lacks           mark the peer
  *     proven current again                     forget that its disk has failed
@@ -30,7 +32,7 @@
  * Invariants
  *   1. The reports may be old. essaim-drbd reads the kernel's state again before it acts.
  *   2. A resource that is split, or locked by an operation, keeps its role, connection and disk.
- *      The exceptions are an empty generation, and a peer that holds up a guest.
+ *      The exceptions are an empty generation, a peer that holds up a guest, and a takeover.
  *   3. Only the row says that an administrator wants no connection. A promotion by hand is kept.
  *   4. The marks, the role, the connection and the disk are handled independently, so a step that
  *      keeps failing does not hold up the others.
@@ -40,6 +42,7 @@
 
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_stall.h"
+#include "proto/records/vm.h"
 
 /* How long a broken state must last. This covers old reports and the kernel's own transitions. */
 #define DRBD_REPAIR_DELAY (5 * SECOND)
@@ -67,6 +70,8 @@ enum drbd_task {
 	DRBD_TASK_REWIND,
 	DRBD_TASK_ADJUST,
 	DRBD_TASK_ANNOUNCE,
+	DRBD_TASK_WATCH_GUEST,
+	DRBD_TASK_DISCARD,
 	/* These are requests to the master. Only the row shows their success. */
 	DRBD_TASK_BUILD_PEER,
 	DRBD_TASK_FINISH_REMOVAL,
@@ -96,19 +101,23 @@ struct drbd_situation {
 	bool machine_busy;    /* an operation on its machine is open */
 	bool migrating, stopping;
 	bool placed_elsewhere; /* of a migrating machine, so the guest does not execute here */
+	char fast_guest[VM_UUID_TEXT]; /* its guest, if that has fast fail-over; else "" */
+	bool fast_guest_left;          /* That guest is placed on the other host. */
 };
 
 /* Zeroed when the daemon starts. A time of 0 means that the resource is not in that state. */
 struct drbd_progress {
 	instant up_since, used_at, attached_at;
 	instant down_since, standalone_since, diskless_since, stalled_since, stranded_since;
-	instant diverged_since, differing_since, ahead_since;
+	instant diverged_since, differing_since, ahead_since, stray_since;
 	uint64_t bitmap_generation; /* as last seen */
 	struct drbd_stall stall;
 	uint64_t configuration; /* a hash of what `adjust` applies */
 	uint64_t stale_record;  /* a hash of the last verification before the copies were equal */
 	uint64_t connect_request;
-	bool adjust_due, announce_due;
+	uint64_t watched; /* a hash of what DRBD_TASK_WATCH_GUEST applies; 0: no fast guest */
+	bool adjust_due, announce_due, watch_due;
+	bool timeouts_due; /* They are adjusted once essaim-drbd knows whether its guest is fast. */
 	bool probe_paused; /* The next connection waits for the next probe of a bad sector. */
 	bool unreadable;   /* essaim-drbd has last reported a bad sector */
 	instant not_before[DRBD_TASKS];

@@ -117,7 +117,9 @@ static bool is_suspended(const struct drbd_side *s)
 		if (s->resource->volumes[i].no_quorum && strcmp(s->resource->role, "Primary") == 0)
 			return true;
 	}
-	return s->resource->suspended;
+	/* A frozen Primary that is demoted keeps the flag until it connects, although it has no I/O. */
+	bool idle = strcmp(s->resource->role, "Secondary") == 0 && peer_in(s) != NULL && !drbd_is_connected(peer_in(s));
+	return s->resource->suspended && !idle;
 }
 
 /* ---- both ---- */

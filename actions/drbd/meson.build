@@ -11,6 +11,7 @@ actions_sources += files(
   'drbd_show.c',
   'drbd_stall.c',
   'drbd_steps.c',
+  'drbd_takeover.c',
   'drbd_tasks.c',
   'drbd_verdict.c',
   'recover_steps.c',

@@ -37,7 +37,7 @@ static int take_subject(const struct plan_context *context, struct replacement *
 {
 	const char *name = given(context, "name");
 	out->whole_storage = storage_find(context->view, name, &out->storage, NULL) &&
-	                     out->storage.type == STORAGE_DRBD;
+	                     storage_has(&out->storage, CAPABILITY_REPLICATED_VOLUMES);
 	if (out->whole_storage && resources_on(context->view, name, &out->first) == 0)
 		return DRBD_REFUSE(
 		    why, -ENOENT,
@@ -114,7 +114,7 @@ static int take_hosts(const struct plan_context *context, struct replacement *ou
 		    why, -EINVAL, "'%s' %s: choose another node for --with", out->with.name,
 		    out->with.role == ROLE_WITNESS ? "is a witness" : "has the other copy");
 	r = take_mode(context, side, out, why);
-	if (r < 0 || out->storage.type != STORAGE_DRBD)
+	if (r < 0 || !storage_has(&out->storage, CAPABILITY_REPLICATED_VOLUMES))
 		return r;
 	if (!out->whole_storage && given(context, "child") == NULL && out->mode == NULL &&
 	    out->with.id != out->old.id && resources_on(view, out->storage.name, &any) > 1)
@@ -209,7 +209,7 @@ static bool names_storage(const struct plan_context *context)
 	struct storage_row storage;
 	return view_level(context->view) >= DRBD_DEGRADED_LEVEL &&
 	       storage_find(context->view, given(context, "name"), &storage, NULL) &&
-	       storage.type == STORAGE_DRBD;
+	       storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES);
 }
 
 /* A repeated command passes over the volumes that have moved already. */

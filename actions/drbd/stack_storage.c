@@ -116,7 +116,7 @@ int volume_stack_writable(const struct engine_view *view, const struct volume_pl
 {
 	const char *name = place->storage.source;
 	struct drbd_row row;
-	if (place->storage.type != STORAGE_DRBD_LVM)
+	if (!storage_has(&place->storage, CAPABILITY_REPLICATED_GROUP))
 		return 0;
 	if (!drbd_find(view, name, &row, NULL) || strcmp(row.group, place->storage.group) != 0) {
 		verdict_why(why, STEP_FAILED,
@@ -131,4 +131,25 @@ int volume_stack_writable(const struct engine_view *view, const struct volume_pl
 	verdict_why(why, STEP_FAILED, "on '%s', its DRBD resource %s: essaim drbd show %s",
 	            place->node.name, reason, name);
 	return -EBUSY;
+}
+
+enum step_verdict volume_stack_ready(const struct step_context *context, const char *storage,
+                                     struct step_why *why)
+{
+	struct volume_place place = {0};
+	if (!storage_find(context->view, storage, &place.storage, NULL) ||
+	    !storage_has(&place.storage, CAPABILITY_REPLICATED_GROUP))
+		return STEP_OK;
+	view_member_by_id(context->view, context->self, &place.node);
+	return volume_stack_writable(context->view, &place, why) == 0 ? STEP_OK : STEP_WAIT;
+}
+
+void volume_stack_evidence(const struct engine_view *view, node_id node,
+                           const struct storage_row *storage, struct storage_evidence *out)
+{
+	struct drbd_head head;
+	if (!storage_has(storage, CAPABILITY_REPLICATED_GROUP))
+		return;
+	out->drbd_known = drbd_head_reported(view, node, &head);
+	out->resource = drbd_reported(view, node, storage->source);
 }

@@ -123,7 +123,8 @@ static bool declare_storage(const struct step_context *context, struct drbd_row 
 	struct storage_row storage;
 	uint64_t version;
 	for (uint32_t cursor = 0; storage_next(context->view, &cursor, &storage);) {
-		if (storage.type != STORAGE_DRBD_LVM || strcmp(storage.source, row->name) != 0 ||
+		if (!storage_has(&storage, CAPABILITY_REPLICATED_GROUP) ||
+		    strcmp(storage.source, row->name) != 0 ||
 		    strcmp(storage.group, row->group) != 0)
 			continue;
 		memcpy(row->storage, storage.name, sizeof row->storage);

@@ -33,7 +33,8 @@ static bool applies(const struct plan_context *context)
 	else if (title != NULL && strchr(title, '/') != NULL)
 		say(name, sizeof name, "%.*s", (int)strcspn(title, "/"), title);
 	return drbd_volume_applies(context) || require_stack(context, &(struct step_why){""}) < 0 ||
-	       (storage_find(context->view, name, &storage, NULL) && storage.type == STORAGE_DRBD);
+	       (storage_find(context->view, name, &storage, NULL) &&
+	        storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES));
 }
 
 static struct drbd_access access_on(const struct engine_view *view, const struct drbd_row *row,

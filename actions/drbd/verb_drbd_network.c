@@ -23,11 +23,9 @@ static int changed_storage(const struct engine_view *view, const struct argument
 	const char *name = arguments_get(arguments, "name");
 	if (!storage_find(view, name, out, out_version))
 		return refuse_unknown_storage(view, name, why);
-	if (out->type != STORAGE_DRBD)
-		return DRBD_REFUSE(
-		    why, -EINVAL,
-		    "--network is for a storage of type drbd, and '%s' has the type %s", name,
-		    storage_type_name(out->type));
+	if (storage_lacks(out, CAPABILITY_REPLICATED_VOLUMES,
+	                  "--network is for a storage of type drbd", why))
+		return -EINVAL;
 	if (arguments_get(arguments, "nodes") != NULL || arguments_get(arguments, "shared") != NULL)
 		return DRBD_REFUSE(why, -EINVAL, "give --network in a command of its own");
 	return storage_take_network(arguments_get(arguments, "network"), out, why);

@@ -29,7 +29,8 @@ static int select_resources(const struct engine_view *view, const char *name,
 {
 	struct storage_row declared;
 	struct drbd_row row;
-	if (storage_find(view, name, &declared, NULL) && declared.type == STORAGE_DRBD) {
+	if (storage_find(view, name, &declared, NULL) &&
+	    storage_has(&declared, CAPABILITY_REPLICATED_VOLUMES)) {
 		drbd_select_storage(out->memo, name);
 		say(storage, NAME_MAX_SIZE + 1, "%s", name);
 		return 0;

@@ -20,7 +20,8 @@ static bool named_storage(const struct plan_context *context, struct storage_row
 bool drbd_volume_applies(const struct plan_context *context)
 {
 	struct storage_row storage;
-	return named_storage(context, &storage) && storage.type == STORAGE_DRBD;
+	return named_storage(context, &storage) &&
+	       storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES);
 }
 
 int drbd_volume_plan(const struct plan_context *context, bool removing, struct operation_plan *out,
@@ -93,9 +94,6 @@ int drbd_volume_plan_new(const struct plan_context *context, struct operation_pl
 static int plan_create(const struct plan_context *context, struct operation_plan *out,
                        struct step_why *why)
 {
-	if (arguments_get(context->arguments, "inactive") != NULL)
-		return DRBD_REFUSE(why, -EINVAL,
-		                   "--inactive is for LVM: a new DRBD volume is always connected");
 	int r = verb_volume_create.plan(context, out, why);
 	say(out->subject, sizeof out->subject, "%s", arguments_get(context->arguments, "volume"));
 	struct storage_row storage;

@@ -263,6 +263,9 @@ static bool report_decides(struct engine *e, struct slot *slot, const struct leg
 	if (!slot->reported || report->from != leg->from || report->to != leg->to ||
 	    report->undoing != leg->undoing)
 		return false;
+	/* Another verb has taken the operation past its point of no return, and the node did not know. */
+	if (memo_is_committed(slot->row.memo) && !memo_is_committed(report->memo))
+		memcpy(slot->report.memo, slot->row.memo, sizeof(slot->report.memo));
 	switch (report->state) {
 	case LEG_NONE:
 	case LEG_WAITING:

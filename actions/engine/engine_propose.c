@@ -51,6 +51,8 @@ void change_put(struct engine *e, struct registry_transaction *t, const struct r
 	change->row = *row;
 	change->row.name.data = output_copy(e, row->name.data, row->name.size);
 	change->row.bytes.data = output_copy(e, row->bytes.data, row->bytes.size);
+	if (row->operation)
+		change->row.operation = output_copy(e, row->operation, sizeof(*row->operation));
 }
 
 void change_drop(struct engine *e, struct registry_transaction *t, enum registry_kind kind,
@@ -67,7 +69,7 @@ void change_operation(struct engine *e, struct registry_transaction *t,
 	uint8_t name[OPERATION_NAME_SIZE];
 	operation_name(&row->id, name);
 	struct registry_row put = {.kind = REGISTRY_OPERATION, .name = {name, sizeof(name)}};
-	put.operation = output_copy(e, row, sizeof(*row));
+	put.operation = row;
 	change_put(e, t, &put, expected);
 }
 

@@ -89,6 +89,8 @@ struct engine_view {
 	node_id (*next_departed)(void *context, instant after_wall, uint32_t *cursor);
 	/* The index of the entry that turned ha-maintenance on. 0, or NULL: it is off. */
 	uint64_t (*maintenance)(void *context);
+	/* Whether the cluster was ever seized or restored, so that its ledger may lack entries. NULL: never. */
+	bool (*was_seized)(void *context);
 };
 
 /* The wire version that every member understands, as this node has applied it. It never falls. */

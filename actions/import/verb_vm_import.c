@@ -89,7 +89,7 @@ static int add_disk(const struct engine_view *view, const json_t *copy, struct s
 	disk->size_bytes = disk_whole_sectors(size);
 	disk->data_bytes = (uint64_t)json_integer_value(json_object_get(copy, "data"));
 	struct disk_change *change = &changes.list[changes.count++];
-	*change = (struct disk_change){.path = disk->to.path, .block = disk->to.kind != DISK_FILE};
+	disk_change_to(change, &disk->to);
 	say(change->label, sizeof change->label, "%s", text_of(copy, "target"));
 	return 0;
 }

@@ -4,42 +4,24 @@
 #include <string.h>
 
 #include "actions/programs.h"
-
-static size_t pool_size(const struct storage_row *row)
-{
-	return strcspn(row->pool, "/");
-}
+#include "actions/storage/drivers/driver.h"
 
 bool dir_probe_call(const struct storage_row *row, struct command_line *out)
 {
+	struct dir_seen subject;
 	memset(out, 0, sizeof *out);
-	if (storage_has_path(row->type)) {
-		out->program = PROGRAM_FILE;
-		command_word(out, "probe");
-		command_word(out, "%s", row->path);
-		return !out->overflow;
-	}
-	if (row->type != STORAGE_ZFS)
+	if (storage_driver(row)->probe == NULL)
 		return false;
-	out->program = PROGRAM_ZPOOL;
-	command_word(out, "list");
-	command_word(out, "-H");
-	command_word(out, "-p");
-	command_word(out, "-o");
-	command_word(out, "name,size,free,health,guid");
-	command_word(out, "%.*s", (int)pool_size(row), row->pool);
+	dir_probe_begin(row, &subject);
+	storage_driver(row)->probe(subject.path, out);
 	return !out->overflow;
 }
 
 void dir_probe_begin(const struct storage_row *row, struct dir_seen *out)
 {
-	*out = (struct dir_seen){.kind = row->type == STORAGE_ZFS ? DIR_ZFS : row->type == STORAGE_NFS ? DIR_NFS : DIR_FOLDER,
-	                         .state = INVENTORY_UNKNOWN};
+	*out = (struct dir_seen){.state = INVENTORY_UNKNOWN};
 	memcpy(out->storage, row->name, sizeof out->storage);
-	if (row->type == STORAGE_ZFS)
-		memcpy(out->path, row->pool, pool_size(row));
-	else
-		memcpy(out->path, row->path, sizeof out->path);
+	storage_driver(row)->probe_subject(row, out);
 }
 
 /* ---- one value ---- */

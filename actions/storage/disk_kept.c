@@ -14,17 +14,8 @@ static bool decode(const struct engine_view *view, struct bytes value, struct di
 		return false;
 	out->source = view_known_as(view, out->source);
 	out->target = view_known_as(view, out->target);
+	out->peer = out->peer != 0 ? view_known_as(view, out->peer) : 0;
 	return true;
-}
-
-bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
-{
-	struct registry_row row;
-	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
-		if (decode(view, row.bytes, out))
-			return true;
-	}
-	return false;
 }
 
 static uint64_t number_in(const char *tag)
@@ -36,22 +27,76 @@ static uint64_t number_in(const char *tag)
 
 static bool is_older(const char *a, const char *b)
 {
-	return number_in(a) != number_in(b) ? number_in(a) < number_in(b) : strcmp(a, b) < 0;
+	uint64_t first = number_in(a), second = number_in(b);
+	return first != second ? first < second : strcmp(a, b) < 0;
 }
 
-bool kept_next_in_order(const struct engine_view *view, struct disk_list *out)
+/* This is much faster than decoding. A quote inside a JSON string is escaped, so it cannot match.
+ */
+static bool has_field(struct bytes record, const char *field)
 {
-	char last[VOLUME_TAG_MAX + 1], next[VOLUME_TAG_MAX + 1], tag[VOLUME_TAG_MAX + 1];
+	return record.size > 0 &&
+	       memmem(record.data, strnlen((const char *)record.data, record.size), field,
+	              strlen(field)) != NULL;
+}
+
+static bool is_whole_snapshot(struct bytes record)
+{
+	return has_field(record, "\"snapshot\":") && !has_field(record, "\"remnant\":");
+}
+
+/* Only the start of a text is compared, as far as JSON writes it unchanged. */
+static bool may_contain(struct bytes record, const char *const *texts)
+{
+	for (; *texts != NULL; texts++) {
+		size_t size = 0;
+		while ((*texts)[size] >= ' ' && strchr("\"\\", (*texts)[size]) == NULL)
+			size++;
+		if (size == 0 || memmem(record.data, record.size, *texts, size) != NULL)
+			return true;
+	}
+	return false;
+}
+
+bool kept_next_about(const struct engine_view *view, uint32_t *cursor, const char *const *texts,
+                     struct disk_list *out)
+{
 	struct registry_row row;
+	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
+		if ((!is_whole_snapshot(row.bytes) || may_contain(row.bytes, texts)) &&
+		    decode(view, row.bytes, out))
+			return true;
+	}
+	return false;
+}
+
+bool kept_next_plain(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
+{
+	return kept_next_about(view, cursor, KEPT_TEXTS(NULL), out);
+}
+
+bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
+{
+	return kept_next_about(view, cursor, KEPT_TEXTS(""), out);
+}
+
+bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out)
+{
+	char last[VOLUME_TAG_MAX + 1], next[VOLUME_TAG_MAX + 1], owner[DISK_OWNER_SIZE + 16];
+	struct registry_row row;
+	say(owner, sizeof owner, "\"owner\":\"%s\"", guest != NULL ? guest : "");
 	memcpy(next, out->tag, sizeof next);
 	do {
 		memcpy(last, next, sizeof last);
 		next[0] = '\0';
 		for (uint32_t cursor = 0;
 		     view->next_row(view->context, REGISTRY_KEPT, &cursor, &row);) {
-			say(tag, sizeof tag, "%.*s", (int)row.name.size,
-			    (const char *)row.name.data);
-			if (is_older(last, tag) && (next[0] == '\0' || is_older(tag, next)))
+			char tag[VOLUME_TAG_MAX + 1] = "";
+			if (row.name.size < sizeof tag)
+				memcpy(tag, row.name.data, row.name.size);
+			if (is_older(last, tag) && (next[0] == '\0' || is_older(tag, next)) &&
+			    (guest != NULL ? has_field(row.bytes, owner)
+			                   : !is_whole_snapshot(row.bytes)))
 				memcpy(next, tag, sizeof next);
 		}
 	} while (next[0] != '\0' && !(kept_find(view, next, out) && strcmp(out->tag, next) == 0));
@@ -78,9 +123,9 @@ bool kept_latest(const struct engine_view *view, const char *owner, struct disk_
 {
 	char tag[VOLUME_TAG_MAX + 1] = "";
 	uint64_t latest = 0;
-	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, out);) {
 		if (strcmp(out->owner, owner) != 0 || kept_operation(out) < latest ||
-		    out->remnant || !(out->whole || kept_has_disks(out)))
+		    out->remnant || is_snapshot(out) || !(out->whole || kept_has_disks(out)))
 			continue;
 		latest = kept_operation(out);
 		memcpy(tag, out->tag, sizeof tag);
@@ -93,6 +138,24 @@ bool kept_lock(const struct disk_list *kept, struct lock_list *locks)
 	char lock[DISK_OWNER_SIZE + 16];
 	say(lock, sizeof lock, "kept disks of %s", kept->owner);
 	return locks_add(locks, false, lock);
+}
+
+bool kept_snapshot_is_on(const struct engine_view *view, const char *storage, struct step_why *why)
+{
+	static struct disk_list kept; /* too large for the stack */
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, KEPT_TEXTS(storage), &kept);) {
+		for (uint32_t i = 0; i < kept.count && is_snapshot(&kept) && !kept.remnant; i++) {
+			if (strcmp(kept.disks[i].from.storage, storage) != 0)
+				continue;
+			verdict_why(why, STEP_FAILED,
+			            "it still has the snapshot '%s'; to delete that: essaim vm "
+			            "remove-snapshot %s %llu",
+			            kept.snapshot, kept.owner,
+			            (unsigned long long)kept_operation(&kept));
+			return true;
+		}
+	}
+	return false;
 }
 
 bool kept_exists(const struct engine_view *view, const char *tag)
@@ -157,6 +220,11 @@ const char *kept_deleted_name(const struct disk_list *kept)
 	return kept->deleted[0] != '\0' ? kept->deleted : kept->deleted_since;
 }
 
+void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1])
+{
+	say(out, VOLUME_TAG_MAX + 1, "essaim-%llu-", (unsigned long long)number_in(title));
+}
+
 bool kept_is_of_operation(const struct disk_list *kept, const char *title)
 {
 	uint64_t number;
@@ -168,6 +236,8 @@ bool kept_is_meant(const struct disk_list *kept, const char *title)
 {
 	char source[DISK_OWNER_SIZE];
 	const struct disk_end *first = &kept->disks[0].from;
+	if (is_snapshot(kept))
+		return false;
 	say(source, sizeof source, "%s/%s", first->storage, first->volume);
 	return strcmp(title, kept->owner) == 0 ||
 	       (title[0] != '\0' && strcmp(title, kept_deleted_name(kept)) == 0) ||
@@ -225,7 +295,7 @@ int kept_volume_refuse(const struct engine_view *view, const struct volume_row *
 {
 	static struct disk_list kept; /* too large for the stack */
 	struct volume_row found;
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
 		for (uint32_t i = 0; i < kept.count; i++) {
 			if (!kept_volume_find(view, &kept, i, &found) ||
 			    strcmp(found.tag, volume->tag) != 0 ||
@@ -258,6 +328,9 @@ duration kept_lifetime(const struct engine_view *view)
 bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
                       instant now_wall)
 {
+	if (is_snapshot(kept))
+		return kept->remnant && !is_silent(view, kept->source) &&
+		       !is_silent(view, kept->peer);
 	return !kept->reverts &&
 	       now_wall / SECOND - keep / SECOND > (int64_t)kept->kept_at_seconds &&
 	       !is_silent(view, kept->source) && !is_silent(view, kept->target);

@@ -6,6 +6,8 @@
  * `vm delete` writes such a row too. The machine's volumes stay volumes, and are part of the record
  * only while they have the name that kept_volume_name gives. Renaming one recovers it. The same
  * holds for the DRBD volumes that a restore has replaced, which keep their own names.
+ *
+ * A snapshot is such a row too. It is never the latest record, and no confirmation means it.
  */
 #ifndef ESSAIM_DISK_KEPT_H
 #define ESSAIM_DISK_KEPT_H
@@ -15,8 +17,22 @@
 
 /* Start with *cursor = 0. The nodes have their present IDs. */
 bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out);
-/* The same from the oldest to the newest. Start with `out->tag` empty. */
-bool kept_next_in_order(const struct engine_view *view, struct disk_list *out);
+/*
+ * A cluster can have thousands of snapshots, and decoding all of them in a plan would cost the
+ * master its lease. These two leave out whole snapshots: all, or those that contain none of the
+ * texts.
+ */
+bool kept_next_plain(const struct engine_view *view, uint32_t *cursor, struct disk_list *out);
+bool kept_next_about(const struct engine_view *view, uint32_t *cursor, const char *const *texts,
+                     struct disk_list *out);
+/* A text that each record contains for which kept_is_of_operation holds. */
+void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1]);
+#define KEPT_TEXTS(...) ((const char *const[]){__VA_ARGS__, NULL})
+/*
+ * The records of the guest with that UUID, from the oldest to the newest. Start with `out->tag`
+ * empty. Each call reads all rows, so NULL means all records except the many whole snapshots.
+ */
+bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out);
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out);
 /* That owner's latest record with disks, or of a whole revert. `owner` must not point into `out`.
  */
@@ -24,6 +40,8 @@ bool kept_latest(const struct engine_view *view, const char *owner, struct disk_
 /* Keeps operations on one owner's kept disks apart. False: no room. */
 bool kept_lock(const struct disk_list *kept, struct lock_list *locks);
 bool kept_has_disks(const struct disk_list *kept);
+/* If so, `why` has the command that removes it. */
+bool kept_snapshot_is_on(const struct engine_view *view, const char *storage, struct step_why *why);
 bool kept_exists(const struct engine_view *view, const char *tag);
 /* The encoded state of that record, valid as a row of the view is. Empty: it has none. */
 struct bytes kept_state(const struct engine_view *view, const char *tag);
@@ -59,5 +77,14 @@ duration kept_lifetime(const struct engine_view *view);
 /* Is its time over? While the new disks' node is away, the old ones may be all that is left. */
 bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
                       instant now_wall);
+
+/* A revert that only shares a snapshot's blocks is the way out of a storage that is full. */
+static inline bool kept_return_needs_no_space(const struct disk_list *copies)
+{
+	bool shares = copies->origin[0] != '\0';
+	for (uint32_t i = 0; i < copies->count; i++)
+		shares = shares && copies->disks[i].shares;
+	return shares;
+}
 
 #endif

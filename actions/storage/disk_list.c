@@ -13,20 +13,21 @@ static const char *const firmware_keys[FIRMWARE_MAX] = {"nvram", "tpm"};
 
 json_t *disk_end_json(const struct disk_end *end)
 {
-	return json_pack("{s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:s}", "kind", (int)end->kind,
+	return json_pack("{s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:s, s:o*}", "kind", (int)end->kind,
 	                 "qcow2", end->qcow2, "shared", end->shared, "path", end->path, "pool",
-	                 end->pool, "storage", end->storage, "volume", end->volume, "tag",
-	                 end->tag);
+	                 end->pool, "storage", end->storage, "volume", end->volume, "tag", end->tag,
+	                 "on_stack", end->on_stack ? json_true() : NULL);
 }
 
 static json_t *disk_json(const struct disk_copy *disk)
 {
-	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*}", "from",
-	                 disk_end_json(&disk->from), "to", disk_end_json(&disk->to), "allocate",
-	                 disk->allocate, "verbatim", disk->verbatim, "size",
-	                 (json_int_t)disk->size_bytes, "data", (json_int_t)disk->data_bytes,
-	                 "filled", disk->filled ? json_true() : NULL, "id",
-	                 disk->id != 0 ? json_integer((json_int_t)disk->id) : NULL);
+	return json_pack(
+	    "{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*, s:o*, s:o*}", "from",
+	    disk_end_json(&disk->from), "to", disk_end_json(&disk->to), "allocate", disk->allocate,
+	    "verbatim", disk->verbatim, "size", (json_int_t)disk->size_bytes, "data",
+	    (json_int_t)disk->data_bytes, "filled", disk->filled ? json_true() : NULL, "id",
+	    disk->id != 0 ? json_integer((json_int_t)disk->id) : NULL, "shares",
+	    disk->shares ? json_true() : NULL, "padded", disk->padded ? json_true() : NULL);
 }
 
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity)
@@ -62,6 +63,11 @@ size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity
 	}
 	if (list->origin[0] != '\0')
 		json_object_set_new(all, "origin", json_string(list->origin));
+	if (is_snapshot(list))
+		json_object_update_new(all,
+		                       json_pack("{s:s, s:s, s:I, s:b}", "snapshot", list->snapshot,
+		                                 "job", list->job, "peer", (json_int_t)list->peer,
+		                                 "differs", list->differs));
 	if (list->stream_bytes > 0)
 		json_object_update_new(all, json_pack("{s:I, s:s}", "stream",
 		                                      (json_int_t)list->stream_bytes, "sha256",
@@ -104,6 +110,7 @@ bool disk_end_read(const json_t *object, struct disk_end *out)
 	out->kind = (enum disk_kind)kind;
 	out->qcow2 = read_flag(object, "qcow2");
 	out->shared = read_flag(object, "shared");
+	out->on_stack = read_flag(object, "on_stack");
 	return read_text(object, "path", out->path, sizeof out->path) && out->path[0] == '/' &&
 	       disk_path_is_device(out->path) == (out->kind != DISK_FILE) &&
 	       read_name(object, "pool", out->pool, sizeof out->pool) &&
@@ -116,6 +123,8 @@ static bool read_disk(const json_t *object, struct disk_copy *out)
 {
 	out->allocate = read_flag(object, "allocate");
 	out->filled = read_flag(object, "filled");
+	out->shares = read_flag(object, "shares");
+	out->padded = read_flag(object, "padded");
 	out->verbatim = read_flag(object, "verbatim");
 	return disk_end_read(json_object_get(object, "from"), &out->from) &&
 	       disk_end_read(json_object_get(object, "to"), &out->to) &&
@@ -132,6 +141,8 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	memset(out, 0, sizeof *out);
 	out->source = (node_id)json_integer_value(json_object_get(all, "source"));
 	out->target = (node_id)json_integer_value(json_object_get(all, "target"));
+	out->peer = (node_id)json_integer_value(json_object_get(all, "peer"));
+	out->differs = read_flag(all, "differs");
 	out->move = read_flag(all, "move");
 	out->live = read_flag(all, "live");
 	out->reverts = read_flag(all, "reverts");
@@ -143,6 +154,8 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	    json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
 	    read_text(all, "owner", out->owner, sizeof out->owner) &&
 	    read_name(all, "tag", out->tag, sizeof out->tag) &&
+	    read_text(all, "snapshot", out->snapshot, sizeof out->snapshot) &&
+	    read_text(all, "job", out->job, sizeof out->job) &&
 	    read_name(all, "origin", out->origin, sizeof out->origin) &&
 	    read_text(all, "deleted", out->deleted, sizeof out->deleted) &&
 	    read_text(all, "deleted_since", out->deleted_since, sizeof out->deleted_since) &&
@@ -186,6 +199,10 @@ void disk_kept_name(const char *path, const char *tag, char out[DISK_KEPT_PATH_S
 
 bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE])
 {
+	if (is_snapshot(list)) {
+		say(out, DISK_KEPT_PATH_SIZE, "%s", list->disks[index].to.path);
+		return list->disks[index].to.kind != DISK_DEVICE;
+	}
 	disk_kept_name(list->disks[index].from.path, list->tag, out);
 	return list->disks[index].from.kind != DISK_DEVICE &&
 	       (list->deleted[0] == '\0' || list->disks[index].from.volume[0] == '\0');
@@ -194,6 +211,8 @@ bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_
 bool disk_is_reserved(const struct disk_copy *disk)
 {
 	const struct disk_end *from = &disk->from, *to = &disk->to;
+	if (disk->shares)
+		return false;
 	return disk->allocate || (from->kind == DISK_FILE && to->kind == DISK_FILE &&
 	                          from->qcow2 == to->qcow2 && from->volume[0] == '\0' &&
 	                          disk->size_bytes > 0 && disk->data_bytes >= disk->size_bytes);

@@ -22,6 +22,12 @@
 #define DISK_LIST_GROWTH 1024 /* after the plan, by the tag and the sizes */
 #define NO_SOURCE "/dev/null" /* A device is neither renamed nor kept. */
 
+#define SNAPSHOT_NAME_SIZE 96
+#define POOL_NEARLY_FULL 90 /* percent of its data or metadata */
+#define POOL_FULL_TEXT                                                                             \
+	"the thin pool '%s' is nearly full (data %d%%, metadata %d%%), and a full pool "           \
+	"stops its guests: extend it with lvextend, or free space: essaim volume kept"
+
 #define DISK_CHANNEL "disk "          /* and its index: the name of a disk's far end */
 #define DISK_EARLY_CHANNEL "early "   /* the same for a disk that is still written to */
 #define DISK_STREAM_CHANNEL "stream " /* and the offset */
@@ -55,6 +61,7 @@ struct disk_end {
 	enum disk_kind kind;
 	bool qcow2; /* otherwise raw */
 	bool shared;
+	bool on_stack; /* a target on a replicated group, which its path does not show */
 	char path[DISK_PATH_SIZE];
 	char pool[VOLUME_NAME_MAX + 1];    /* of a thin target */
 	char storage[NAME_MAX_SIZE + 1];   /* "": outside of the declared storages */
@@ -67,6 +74,8 @@ struct disk_copy {
 	uint64_t id;   /* of the source, which the target inherits; 0: the target is a new disk */
 	bool allocate; /* the target file reserves all its space */
 	bool filled;   /* QEMU allocates all of a thin target, also the zeros */
+	bool shares;   /* The target shares the source's blocks, so nothing is copied. */
+	bool padded;   /* The source is a copy of a DRBD volume, and is larger than `size_bytes`. */
 	/* Known after DISKS_INSPECT. Before that, the sizes are the plan's estimates or 0. */
 	bool verbatim; /* the file is copied, and not the disk that the guest sees in it */
 	uint64_t size_bytes, data_bytes;
@@ -96,9 +105,26 @@ struct disk_list {
 	 * `origin`. */
 	char firmware[FIRMWARE_MAX][DISK_PATH_SIZE]; /* "": none */
 	char origin[VOLUME_TAG_MAX + 1];
+	/* With a name, the targets are a snapshot of the sources (actions/vm/history/snapshot.h).
+	 */
+	char snapshot[SNAPSHOT_NAME_SIZE];
+	char job[NAME_MAX_SIZE + 1]; /* that took it, or "" */
+	node_id peer;                /* the other host that has its DRBD disks and firmware, or 0 */
+	bool differs;                /* The copies on the two hosts may differ. */
 	uint32_t count;
 	struct disk_copy disks[DISKS_MAX];
 };
+
+static inline bool is_snapshot(const struct disk_list *list)
+{
+	return list->snapshot[0] != '\0';
+}
+
+/* The end that describes where a record keeps that disk. */
+static inline const struct disk_end *kept_end(const struct disk_list *list, uint32_t index)
+{
+	return is_snapshot(list) ? &list->disks[index].to : &list->disks[index].from;
+}
 
 /* One line without its end. Returns its size, or 0 if it does not fit or a path is not UTF-8. */
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity);

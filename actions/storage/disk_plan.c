@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "actions/engine/preflight.h"
+#include "actions/storage/disk_kept.h"
 #include "actions/storage/storage_reported.h"
+#include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_names.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/view_names.h"
@@ -14,6 +16,7 @@
 #define COPY_TEXT(field, text) say(field, sizeof(field), "%s", text)
 
 #define RATE_MIN ((uint64_t)64 * 1024) /* one message every four seconds */
+#define STACK_TARGET_LEVEL 7
 #define NAME_ATTEMPTS 20
 #define RATE_MAX ((uint64_t)1 << 40)
 #define RETRY_DEFAULT (600 * SECOND) /* a server's reboot */
@@ -109,8 +112,10 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
 	COPY_TEXT(from->volume, volume.name);
 	COPY_TEXT(from->tag, volume.tag);
 	disk->id = disk_id_of(&volume);
-	if (storage_has_group(storage.type))
+	if (storage_has(&storage, CAPABILITY_LOGICAL))
 		from->kind = DISK_LVM;
+	if (logical == NULL) /* A new volume is not reported yet. */
+		COPY_TEXT(from->pool, storage.pool);
 	disk->allocate = from->kind == DISK_FILE && !from->qcow2 && !volume.sparse;
 	if (disk->size_bytes == 0 && !from->qcow2)
 		disk->size_bytes = volume.size;
@@ -136,16 +141,17 @@ static int place_on_storage(const struct engine_view *view, const struct disk_re
 	struct storage_row storage;
 	if (!storage_find(view, request->storage, &storage, NULL))
 		return refuse_unknown_storage(view, request->storage, why);
-	if (storage.type == STORAGE_ZFS || storage.type == STORAGE_DRBD_LVM)
-		return REFUSE(-EOPNOTSUPP,
-		              "a storage of type %s cannot be the target of this command: essaim "
-		              "storage list shows the others",
-		              storage_type_name(storage.type));
-	*to = (struct disk_end){.kind = storage_has_group(storage.type) ? DISK_LVM : DISK_DEVICE,
+	if (storage_lacks(&storage, CAPABILITY_VOLUMES,
+	                  "it is only monitored: essaim storage list shows the others", why))
+		return -EOPNOTSUPP;
+	bool on_stack = storage_has(&storage, CAPABILITY_REPLICATED_GROUP);
+	if (on_stack && view_level(view) < STACK_TARGET_LEVEL)
+		return REFUSE(-EOPNOTSUPP, "a classic stack can be the target of this command once "
+		                           "every member is upgraded: essaim node list --wide");
+	*to = (struct disk_end){.kind = storage_driver(&storage)->disk_kind,
 	                        .qcow2 = to->qcow2,
-	                        .shared = storage.shared};
-	if (storage_has_path(storage.type))
-		to->kind = DISK_FILE;
+	                        .shared = storage.shared,
+	                        .on_stack = on_stack};
 	COPY_TEXT(to->storage, storage.name);
 	COPY_TEXT(to->pool, storage.pool);
 	if (request->name != NULL && !volume_name_legal(request->name))
@@ -174,10 +180,7 @@ static bool storage_to_check(const struct engine_view *view, const struct disk_e
 		return storage_find(view, to->storage, out, NULL);
 	if (to->kind != DISK_LVM || !lvm_name_from_path(to->path, &name))
 		return false;
-	*out = (struct storage_row){.type = to->pool[0] != '\0' ? STORAGE_LVM_THIN : STORAGE_LVM};
-	COPY_TEXT(out->name, name.group);
-	COPY_TEXT(out->group, name.group);
-	COPY_TEXT(out->pool, to->pool);
+	*out = storage_of_group(name.group, to->pool);
 	return true;
 }
 
@@ -188,6 +191,8 @@ json_t *disks_space(const struct engine_view *view, const struct disk_list *list
 	json_t *space = json_object();
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		const char *path = disk->to.path;
+		if (disk->shares)
+			continue;
 		if (storage_to_check(view, &disk->to, &storage))
 			COPY_TEXT(key, storage.name);
 		else if (disk->to.kind == DISK_FILE)
@@ -211,7 +216,7 @@ static int check_space(const struct engine_view *view, const struct disk_list *l
 	json_t *space = disks_space(view, list);
 	uint64_t needed = (uint64_t)json_integer_value(json_object_get(space, name));
 	uint64_t before = (uint64_t)json_integer_value(json_object_get(promised, name));
-	uint64_t headroom = place->storage.type == STORAGE_LVM ? 0 : disks_headroom(seen->size);
+	uint64_t headroom = storage_is_thick(&place->storage) ? 0 : disks_headroom(seen->size);
 	json_decref(space);
 	if (before <= seen->free && needed + headroom <= seen->free - before)
 		return 0;
@@ -242,15 +247,21 @@ static int check_target(const struct engine_view *view, const struct disk_list *
 	int status = to->volume[0] != '\0' ? volume_name_free(view, &place, to->volume, why) : 0;
 	if (status < 0 || !storage_to_check(view, to, &place.storage))
 		return status;
+	status = volume_stack_writable(view, &place, why);
+	if (status < 0)
+		return status;
 	struct storage_seen seen = storage_reported(view, list->target, storage);
-	/* A busy LVM delays its report. Creating the volume checks a local group anyway. */
-	if (seen.state == STORAGE_UNSEEN && storage_has_group(storage->type) && !storage->shared)
+	/* A busy LVM delays its report. The step waits for that of a shared group. */
+	if (seen.state == STORAGE_UNSEEN && storage_has(storage, CAPABILITY_LOGICAL) &&
+	    (!storage->shared || view_level(view) >= STACK_TARGET_LEVEL))
 		return 0;
 	if (seen.state != STORAGE_FINE || seen.why[0] != '\0')
 		return REFUSE(-ENOENT,
 		              "'%s' cannot be used on '%s' (%s): essaim storage list --node %s",
 		              storage->name, node, seen.why, node);
-	return check_space(view, list, promised, &place, &seen, why);
+	return kept_return_needs_no_space(list)
+	           ? 0
+	           : check_space(view, list, promised, &place, &seen, why);
 }
 
 static int read_format(const char *format, const char *path, bool *out_qcow2, struct step_why *why)

@@ -9,6 +9,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/storage_reported.h"
+#include "actions/storage/volume_hosts.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
@@ -192,6 +193,28 @@ CHECK(disks_storages_ready)
 {
 	enum step_verdict verdict = disks_any(context, why);
 	return verdict == STEP_OK ? disks_folders_ready(context, &list, true, why) : verdict;
+}
+
+static enum step_verdict shared_group_ready(CONTEXT, const struct disk_end *end,
+                                            struct step_why *why)
+{
+	struct storage_row storage;
+	if (end->kind != DISK_LVM || !end->shared ||
+	    !storage_find(context->view, end->storage, &storage, NULL))
+		return STEP_OK;
+	struct storage_seen seen = storage_reported(context->view, context->self, &storage);
+	if (seen.state != STORAGE_FINE || seen.why[0] != '\0')
+		return verdict_why(why, STEP_WAIT, "storage '%s': %s", storage.name, seen.why);
+	return volume_stack_ready(context, end->storage, why);
+}
+
+/* The operation may have waited for the group's lock since its plan. */
+CHECK(disks_may_create)
+{
+	enum step_verdict verdict = disks_storages_ready(context, why);
+	for (uint32_t i = 0; verdict == STEP_OK && i < list.count; i++)
+		verdict = shared_group_ready(context, &list.disks[i].to, why);
+	return verdict;
 }
 
 CHECK(disks_offline)

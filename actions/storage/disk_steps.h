@@ -44,6 +44,7 @@ bool disks_rows(const struct step_context *context, struct verb_changes *out, st
 
 CHECK(disks_any);
 CHECK(disks_storages_ready);
+CHECK(disks_may_create);
 CHECK(disks_offline);
 CHECK(disks_moved);
 BUILD(disks_inspect);
@@ -80,7 +81,7 @@ JUDGE(disks_removed);
 	           .act = {disks_inspect, disks_inspected}, .harmless = true, .cancellable = true, \
 	           .timeout = LVM_TIMEOUT)
 #define DISKS_CREATE(target)                                                                       \
-	DISKS_STEP("create the new disks", target, .check = disks_storages_ready,                  \
+	DISKS_STEP("create the new disks", target, .check = disks_may_create,                      \
 	           .act = {disks_create, disks_created}, .cancellable = true,                      \
 	           .undo = {disks_remove, disks_removed}, .timeout = LVM_TIMEOUT)
 #define DISKS_COPY(target)                                                                         \

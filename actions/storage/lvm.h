@@ -37,6 +37,10 @@ struct lvm_create {
 	const char *origin;   /* a snapshot of it; with `thin` it shares its pool and has no size */
 	bool thin;
 	const char *tag;      /* NULL: none */
+	const char *more_tags[2];
+	unsigned free_percent; /* of the group, in place of a size */
+	bool kept;            /* a thin snapshot that is read-only, and that activation skips */
+	bool writable;        /* even if its origin is not */
 	bool inactive;        /* not activated */
 	bool no_autoactivation; /* hosts do not activate it when they boot */
 };
@@ -84,5 +88,7 @@ struct lvm_name {
  * device, so its path is all there is to go by.
  */
 bool lvm_name_from_path(const char *path, struct lvm_name *out);
+/* What device-mapper calls a volume of LVM: a hyphen in a name is doubled. */
+void volume_mapped(const char *group, const char *name, char *out, size_t size);
 
 #endif

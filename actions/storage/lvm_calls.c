@@ -4,6 +4,7 @@
 #include "actions/storage/lvm.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "actions/programs.h"
@@ -51,10 +52,13 @@ void lvm_create_call(const struct lvm_create *create,
 {
 	begin(PROGRAM_LVM_WRITE, "lvcreate", out);
 	command_word(out, "--yes");
-	if (create->tag != NULL) {
+	const char *const tags[] = {create->tag, create->more_tags[0], create->more_tags[1], NULL};
+	for (const char *const *tag = tags; *tag != NULL; tag++) {
 		command_word(out, "--addtag");
-		command_word(out, "%s", create->tag);
+		command_word(out, "%s", *tag);
 	}
+	if (create->kept || create->writable)
+		command_word(out, create->kept ? "-pr" : "-prw");
 	if (create->no_autoactivation) {
 		command_word(out, "--setautoactivation");
 		command_word(out, "n");
@@ -69,7 +73,9 @@ void lvm_create_call(const struct lvm_create *create,
 	if (create->origin != NULL)
 		command_word(out, "-s");
 	if (create->origin != NULL && create->thin) {
-		command_word(out, "-kn"); /* else it is skipped when its group is activated */
+		command_word(out, create->kept ? "-ky" : "-kn");
+	} else if (create->free_percent > 0) {
+		command_word(out, "-l%u%%FREE", create->free_percent);
 	} else if (create->pool != NULL) {
 		command_word(out, "-V");
 		command_word(out, "%llub", (unsigned long long)create->bytes);
@@ -238,6 +244,22 @@ static const char *take_name(const char *at, char separator, char out[VOLUME_NAM
 	}
 	out[size] = '\0';
 	return at;
+}
+
+void volume_mapped(const char *group, const char *name, char *out, size_t size)
+{
+	const char *const parts[] = {group, name};
+	size_t used = (size_t)snprintf(out, size, "/dev/mapper/");
+	for (int i = 0; i < 2; i++) {
+		for (const char *at = parts[i]; *at != '\0' && used + 3 < size; at++) {
+			out[used++] = *at;
+			if (*at == '-')
+				out[used++] = '-';
+		}
+		if (i == 0 && used + 1 < size)
+			out[used++] = '-';
+	}
+	out[used] = '\0';
 }
 
 bool lvm_name_from_path(const char *path, struct lvm_name *out)

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_steps.h"
 
 const struct lvm_volume *logical_volume_reported(const struct engine_view *view, node_id node,
@@ -35,6 +36,7 @@ struct storage_seen storage_reported(const struct engine_view *view, node_id nod
 		evidence.pool = logical_volume_reported(view, node, storage->group, storage->pool);
 		evidence.pools_known = true;
 	}
+	volume_stack_evidence(view, node, storage, &evidence);
 	storage_see(storage, &evidence, NULL, &seen);
 	if (evidence.pool != NULL && evidence.pool->data_fill < 0)
 		seen.free = seen.size; /* an inactive pool does not report its use */

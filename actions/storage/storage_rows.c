@@ -80,22 +80,22 @@ int storage_take_nodes(const struct engine_view *view, const char *list, struct 
 static const struct place {
 	const char *option, *what;
 	bool (*has)(enum storage_type type);
-	enum storage_type only; /* 0: each type that `has` says */
 	size_t at, size;
 } places[] = {
 #define PLACE(field) offsetof(struct storage_row, field), sizeof(((struct storage_row *)0)->field)
-	{"path", "a folder, such as --path /srv/vm", storage_has_path, 0, PLACE(path)},
-	{"source", "an NFS export, such as --source SERVER:/EXPORT", storage_has_source, STORAGE_NFS, PLACE(source)},
-	{"resource", "a DRBD resource, such as --resource r0", storage_has_source, STORAGE_DRBD_LVM, PLACE(source)},
-	{"on", "the LVM storage that will hold the copies, such as --on fast", storage_has_source, STORAGE_DRBD, PLACE(source)},
-	{"vg", "a volume group, such as --vg vg0", storage_has_group, 0, PLACE(group)},
-	{"pool", "a pool, such as --pool thin (zfs: --pool tank/vm)", storage_has_pool, 0, PLACE(pool)},
+	{"path", "a folder, such as --path /srv/vm", storage_has_path, PLACE(path)},
+	{"source", "an NFS export, such as --source SERVER:/EXPORT", storage_has_source, PLACE(source)},
+	{"resource", "a DRBD resource, such as --resource r0", storage_has_source, PLACE(source)},
+	{"on", "the LVM storage that will hold the copies, such as --on fast", storage_has_source, PLACE(source)},
+	{"vg", "a volume group, such as --vg vg0", storage_has_group, PLACE(group)},
+	{"pool", "a pool, such as --pool thin (zfs: --pool tank/vm)", storage_has_pool, PLACE(pool)},
 #undef PLACE
 };
 
-static bool belongs(const struct place *place, enum storage_type type)
+static bool belongs(const struct place *place, const struct storage_row *row)
 {
-	return place->has(type) && (place->only == 0 || place->only == type);
+	return place->has(row->type) &&
+	       (place->has != storage_has_source || strcmp(place->option, storage_driver(row)->source_option) == 0);
 }
 
 static int take_place(const struct place *place, const struct arguments *arguments, struct storage_row *out,
@@ -103,11 +103,11 @@ static int take_place(const struct place *place, const struct arguments *argumen
 {
 	const char *value = arguments_get(arguments, place->option);
 	const char *type = storage_type_name(out->type);
-	if (value == NULL && !belongs(place, out->type))
+	if (value == NULL && !belongs(place, out))
 		return 0;
 	if (value == NULL)
 		verdict_why(why, STEP_FAILED, "a storage of type '%s' needs %s", type, place->what);
-	else if (!belongs(place, out->type))
+	else if (!belongs(place, out))
 		verdict_why(why, STEP_FAILED, "a storage of type '%s' does not take --%s", type, place->option);
 	else if (value[0] == '\0' || strlen(value) >= place->size)
 		verdict_why(why, STEP_FAILED, "--%s is empty or longer than %zu characters", place->option,
@@ -129,13 +129,9 @@ static int take_type(const char *text, struct storage_row *out, struct step_why 
 
 static int take_shared(const struct arguments *arguments, struct storage_row *out, struct step_why *why)
 {
-	bool always = out->type == STORAGE_NFS || out->type == STORAGE_DRBD_LVM;
-	out->shared = always || arguments_get(arguments, "shared") != NULL;
-	if (!out->shared || (out->type != STORAGE_LVM_THIN && out->type != STORAGE_ZFS))
-		return 0;
-	verdict_why(why, STEP_FAILED, "a storage of type '%s' cannot be shared: using a pool from two nodes at "
-	            "once corrupts it", storage_type_name(out->type));
-	return -EINVAL;
+	out->shared = !storage_has(out, CAPABILITY_LOCAL) || arguments_get(arguments, "shared") != NULL;
+	return out->shared && storage_lacks(out, CAPABILITY_SHARED, "it cannot be shared: using a pool from two nodes at "
+	                                    "once corrupts it", why) ? -EINVAL : 0;
 }
 
 int storage_row_from(const struct engine_view *view, const struct arguments *arguments, struct storage_row *out,
@@ -156,8 +152,8 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 		r = take_shared(arguments, out, why);
 	if (r == 0 && nodes != NULL)
 		r = storage_take_nodes(view, nodes, out, why);
-	if (r == 0 && out->type == STORAGE_DRBD) {
-		r = storage_take_mirror(view, arguments, out, why);
+	if (r == 0 && storage_driver(out)->configure != NULL) {
+		r = storage_driver(out)->configure(view, arguments, out, why);
 	} else if (r == 0 && (arguments_get(arguments, "network") != NULL || arguments_get(arguments, "port") != NULL)) {
 		verdict_why(why, STEP_FAILED, "--network and --port are for storages of type drbd");
 		r = -EINVAL;
@@ -192,7 +188,7 @@ static bool nodes_meet(const struct storage_row *a, const struct storage_row *b)
 
 bool storage_same_place(const struct storage_row *a, const struct storage_row *b)
 {
-	if (a->type == STORAGE_DRBD) /* several may keep their copies on one storage */
+	if (storage_has(a, CAPABILITY_REPLICATED_VOLUMES)) /* several may keep their copies on one storage */
 		return false;
 	return nodes_meet(a, b) && strcmp(a->path, b->path) == 0 && strcmp(a->group, b->group) == 0 &&
 	       strcmp(a->pool, b->pool) == 0;

@@ -4,8 +4,7 @@
 #ifndef ESSAIM_STORAGE_ROWS_H
 #define ESSAIM_STORAGE_ROWS_H
 
-#include "proto/records/storage.h"
-#include "actions/engine/verb.h"
+#include "actions/storage/drivers/driver.h"
 
 /* False: there is none of that name. `version` may be NULL. */
 bool storage_find(const struct engine_view *view, const char *name, struct storage_row *out,
@@ -21,15 +20,10 @@ int storage_take_nodes(const struct engine_view *view, const char *list, struct 
                        struct step_why *why);
 /* Are its name and its place free, and is there room for one more? 0, or -errno. */
 int storage_may_add(const struct engine_view *view, const struct storage_row *row, struct step_why *why);
-/* Are its volumes logical volumes outside a thin pool? */
-static inline bool storage_is_thick(const struct storage_row *row)
-{
-	return row->type == STORAGE_LVM || row->type == STORAGE_DRBD_LVM;
-}
 /* Do two storages claim the same place on one node? */
 bool storage_same_place(const struct storage_row *a, const struct storage_row *b);
 
-/* ---- type drbd (storage_mirror.c); each returns 0, or -errno with the reason ---- */
+/* ---- type drbd (drivers/drbd.c); each returns 0, or -errno with the reason ---- */
 
 /* Fills a zeroed row, except for its name, from the arguments nodes, on, network and port. */
 int storage_take_mirror(const struct engine_view *view, const struct arguments *arguments,

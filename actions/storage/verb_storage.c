@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/disk_kept.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
 #include "actions/view_names.h"
@@ -116,15 +117,15 @@ static int changed(const struct engine_view *view, const struct arguments *argum
 		verdict_why(why, STEP_FAILED, "--shared must be yes or no, not '%.40s'", shared);
 		return -EINVAL;
 	}
-	if (shared != NULL && row->type != STORAGE_DIR && row->type != STORAGE_LVM) {
+	if (shared != NULL && !(storage_has(row, CAPABILITY_LOCAL) && storage_has(row, CAPABILITY_SHARED))) {
 		verdict_why(why, STEP_FAILED, "--shared cannot be changed for a storage of type '%s'", storage_type_name(row->type));
 		return -EINVAL;
 	}
 	if (shared != NULL)
 		row->shared = strcmp(shared, "yes") == 0;
 	int r = nodes == NULL ? 0 : storage_take_nodes(view, nodes, row, why);
-	if (r == 0 && row->type == STORAGE_DRBD)
-		r = storage_mirror_check(view, row, why);
+	if (r == 0 && storage_driver(row)->check != NULL)
+		r = storage_driver(row)->check(view, row, why);
 	return r < 0 ? r : storage_mirrors_allow(view, name, row, why);
 }
 
@@ -246,7 +247,7 @@ static int unused(const struct engine_view *view, const char *storage, struct st
 		            (unsigned long long)row.operation->number, (unsigned long long)row.operation->number);
 		return -EBUSY;
 	}
-	return storage_mirrors_allow(view, storage, NULL, why);
+	return kept_snapshot_is_on(view, storage, why) ? -EBUSY : storage_mirrors_allow(view, storage, NULL, why);
 }
 
 static int plan_remove(const struct plan_context *context, struct operation_plan *out, struct step_why *why)

@@ -50,10 +50,8 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 		r = volume_take_sparse(context, &place, why);
 	if (r < 0)
 		return r;
-	if (given(context, "inactive") != NULL && storage_has_path(place.storage.type)) {
-		verdict_why(why, STEP_FAILED, "--inactive applies only to LVM volumes, not to files");
+	if (given(context, "inactive") != NULL && storage_lacks(&place.storage, CAPABILITY_LOGICAL, "--inactive applies only to LVM volumes", why))
 		return -EINVAL;
-	}
 	say(out->told, sizeof out->told, "create the volume '%s/%s' of %llu bytes on %s", place.storage.name, place.volume.name,
 	    (unsigned long long)size, place.node.name);
 	return volume_plan(&place, NULL, size, out, why);
@@ -197,12 +195,10 @@ static int take_room(const struct plan_context *context, const struct volume_pla
 	const char *room = given(context, "room");
 	uint64_t bytes = place->volume.size;
 	char text[24];
-	if (place->storage.type == STORAGE_DRBD) {
-		verdict_why(why, STEP_FAILED, "volumes on a storage of type drbd have no snapshots: essaim help volume copy");
+	if (storage_lacks(&place->storage, CAPABILITY_SNAPSHOTS, "its volumes have no snapshots: essaim help volume copy", why))
 		return -EOPNOTSUPP;
-	}
 	if (room != NULL && !storage_is_thick(&place->storage)) {
-		verdict_why(why, STEP_FAILED, "--room applies only to storages of type lvm: other snapshots grow as needed");
+		verdict_why(why, STEP_FAILED, "--room applies only to storages with the capability 'logical-volumes' and without 'thin': other snapshots grow as needed");
 		return -EINVAL;
 	}
 	int r = room == NULL ? 0 : volume_size(room, 0, &bytes, why);

@@ -26,11 +26,12 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 		r = volume_unused(context, &place, why);
 	if (r < 0)
 		return r;
-	if (place.storage.type == STORAGE_DRBD) {
-		verdict_why(
-		    why, STEP_FAILED,
-		    "--missing does not apply to a storage of type drbd: essaim doctor says "
-		    "how to replace a lost copy");
+	if (storage_has(&place.storage, CAPABILITY_REPLICATED_VOLUMES)) {
+		verdict_why(why, STEP_FAILED,
+		            "--missing does not apply to a storage with the capability "
+		            "'replicated-volumes': "
+		            "essaim doctor says "
+		            "how to replace a lost copy");
 		return -EOPNOTSUPP;
 	}
 	if (volume_found_in_dry_run(context, &place)) {

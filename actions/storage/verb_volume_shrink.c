@@ -57,9 +57,7 @@ static int find_names(const struct engine_view *view, const char *title, struct 
 	say(out->volume.name, sizeof out->volume.name, "%s", slash + 1);
 	if (!is_device && storage_find(view, first, &out->storage, NULL))
 		return 0;
-	out->storage = (struct storage_row){.type = STORAGE_LVM};
-	say(out->storage.name, sizeof out->storage.name, "%s", first);
-	say(out->storage.group, sizeof out->storage.group, "%s", first);
+	out->storage = storage_of_group(first, "");
 	return 0;
 }
 
@@ -102,7 +100,11 @@ static int require_local(const struct engine_view *view, const struct volume_pla
                          uint64_t *out_extent, struct step_why *why)
 {
 	struct engine_member other;
-	if (place->storage.type != STORAGE_LVM || place->storage.shared)
+	if (storage_lacks(&place->storage, CAPABILITY_SHRINK,
+	                  "only thick logical volumes in a group that is not shared can be shrunk",
+	                  why))
+		return -EINVAL;
+	if (place->storage.shared)
 		return REFUSE("only thick logical volumes in a group that is not shared can be "
 		              "shrunk: essaim storage show %s",
 		              place->storage.name);

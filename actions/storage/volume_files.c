@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/volume_hosts.h"
 #include "proto/text/value.h"
 #include "proto/records/inventory.h"
 #include "actions/programs.h"
@@ -72,7 +73,7 @@ CHECK(volume_storage)
 	struct storage_row row;
 	if (!memo_get(context->memo, "storage", storage, sizeof storage) || !storage_find(context->view, storage, &row, NULL))
 		return verdict_why(why, STEP_FAILED, "its storage is no longer declared");
-	return storage_has_path(row.type) ? folder_there(context, &row, why) : STEP_OK;
+	return storage_has(&row, CAPABILITY_FILES) ? folder_there(context, &row, why) : volume_stack_ready(context, storage, why);
 }
 
 /* Where the last line before *end begins, without the blanks around it. */

@@ -41,8 +41,7 @@ void volume_hosts_find(const struct engine_view *view, const struct volume_place
 
 static inline bool storage_is_shared_group(const struct storage_row *storage)
 {
-	return storage->shared &&
-	       (storage->type == STORAGE_LVM || storage->type == STORAGE_DRBD_LVM);
+	return storage->shared && storage_is_thick(storage);
 }
 
 /*
@@ -51,6 +50,12 @@ static inline bool storage_is_shared_group(const struct storage_row *storage)
  */
 int volume_stack_writable(const struct engine_view *view, const struct volume_place *place,
                           struct step_why *why);
+/* The same in a step on this host: STEP_OK or STEP_WAIT. */
+enum step_verdict volume_stack_ready(const struct step_context *context, const char *storage,
+                                     struct step_why *why);
+/* Adds what that host reports of the resource beneath a replicated group. */
+void volume_stack_evidence(const struct engine_view *view, node_id node,
+                           const struct storage_row *storage, struct storage_evidence *out);
 
 /* Invariant 2 for place->node. STEP_WAIT: a host's report is older than the volume. */
 enum step_verdict volume_exclusive(const struct engine_view *view, const struct volume_place *place,

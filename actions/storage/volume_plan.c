@@ -41,7 +41,7 @@ static int name_fits(const struct storage_row *storage, const char *name, struct
 		            name, VOLUME_TITLE_MAX);
 		return -EINVAL;
 	}
-	if (storage_has_group(storage->type) && lvm_name_check(name, &error) < 0) {
+	if (storage_has(storage, CAPABILITY_LOGICAL) && lvm_name_check(name, &error) < 0) {
 		verdict_why(why, STEP_FAILED, "%.400s", error.text);
 		return -EINVAL;
 	}
@@ -181,11 +181,7 @@ static int take_storage(const struct plan_context *context, struct volume_place 
 		verdict_why(why, STEP_FAILED, "operation %llu is removing its storage: essaim op show %llu", number, number);
 		return -EBUSY;
 	}
-	if (out->storage.type != STORAGE_ZFS)
-		return 0;
-	verdict_why(why, STEP_FAILED, "essaim cannot create volumes on a storage of type '%s': it is only monitored",
-	            storage_type_name(out->storage.type));
-	return -EOPNOTSUPP;
+	return storage_lacks(&out->storage, CAPABILITY_VOLUMES, "it is only monitored", why) ? -EOPNOTSUPP : 0;
 }
 
 static int take_node(const struct plan_context *context, struct volume_place *out, struct step_why *why)
@@ -290,7 +286,7 @@ bool volume_lock(const struct volume_place *place, const char *name, struct oper
 static bool lock_group(const struct volume_place *place, struct operation_plan *out)
 {
 	char lock[NAME_MAX_SIZE + VOLUME_NAME_MAX + 32];
-	if (!storage_has_group(place->storage.type))
+	if (!storage_has(&place->storage, CAPABILITY_LOGICAL))
 		return true;
 	if (place->storage.shared)
 		snprintf(lock, sizeof lock, "volume group %s of %s", place->storage.group, place->storage.name);
@@ -302,10 +298,10 @@ static bool lock_group(const struct volume_place *place, struct operation_plan *
 static bool tell_steps(const struct volume_place *place, const char *also, uint64_t size, char memo[OPERATION_MEMO_MAX + 1])
 {
 	const struct storage_row *s = &place->storage;
-	bool thin = s->type == STORAGE_LVM_THIN, group = storage_has_group(s->type);
+	bool thin = storage_has(s, CAPABILITY_THIN), group = storage_has(s, CAPABILITY_LOGICAL);
 	char text[24];
 	snprintf(text, sizeof text, "%llu", (unsigned long long)size);
-	return memo_set(memo, "kind", s->type == STORAGE_DRBD ? "drbd" : thin ? "thin" : group ? "lvm" : "files") && memo_set(memo, "storage", s->name) &&
+	return memo_set(memo, "kind", storage_driver(s)->steps) && memo_set(memo, "storage", s->name) &&
 	       memo_set(memo, group ? "group" : "path", group ? s->group : s->path) &&
 	       (!thin || memo_set(memo, "pool", s->pool)) && memo_set(memo, "name", place->volume.name) &&
 	       (place->volume.tag[0] == '\0' || memo_set(memo, "tag", place->volume.tag)) &&
@@ -345,8 +341,6 @@ bool volume_place_here(const struct step_context *context, struct volume_place *
 int volume_take_sparse(const struct plan_context *context, struct volume_place *place, struct step_why *why)
 {
 	place->volume.sparse = arguments_get(context->arguments, "sparse") != NULL;
-	if (!place->volume.sparse || storage_has_path(place->storage.type))
-		return 0;
-	verdict_why(why, STEP_FAILED, "--sparse applies only to files: use a thin pool for sparse LVM volumes");
-	return -EINVAL;
+	return place->volume.sparse && storage_lacks(&place->storage, CAPABILITY_FILES, "--sparse applies only to files: use a "
+	                                             "thin pool for sparse LVM volumes", why) ? -EINVAL : 0;
 }

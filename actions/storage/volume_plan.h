@@ -35,8 +35,6 @@ int volume_name_free(const struct engine_view *view, const struct volume_place *
 
 /* Refuses if a virtual machine has it as a disk, or another node has it active: by the words of all nodes. */
 int volume_unused(const struct plan_context *context, const struct volume_place *place, struct step_why *why);
-/* What device-mapper calls a volume of LVM: a hyphen in a name is doubled. */
-void volume_mapped(const char *group, const char *name, char *out, size_t size);
 
 /* Adds the lock on one volume of that place. False: no room. */
 bool volume_lock(const struct volume_place *place, const char *name, struct operation_plan *out);

@@ -7,6 +7,7 @@
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/disk_release_hosts.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
@@ -57,13 +58,48 @@ static bool is_deleted_too(const struct host_check *s, const struct disk_list *r
 	        memo_get(s->context->confirmed, record->tag, fate, sizeof fate));
 }
 
+/*
+ * What a snapshot that needs one of the disks contains. A path outside the storages may lead to a
+ * volume that was renamed since, so it selects all. Ends with NULL, and is valid until the next
+ * call.
+ */
+static const char *const *texts_of(const struct disk_release *release)
+{
+	static const char *texts[2 * sizeof release->disks / sizeof release->disks[0] + 1];
+	size_t count = 0;
+	for (const struct released_disk *disk = release->disks;
+	     disk < release->disks + release->count; disk++) {
+		if (disk->tag == NULL)
+			continue;
+		bool known = disk->storage[0] != '\0' &&
+		             (disk->tag[0] != '\0' || strstr(disk->path, ".kept-") == NULL);
+		texts[count++] =
+		    known || path_is_hypervisor_state(disk->path) ? disk_file_name(disk->path) : "";
+		if (disk->tag[0] != '\0')
+			texts[count++] = disk->tag;
+	}
+	texts[count] = NULL;
+	return texts;
+}
+
+/* It saves locating the copy. */
+static bool is_another_copy(const struct disk_copy *copy, const struct released_disk *disk)
+{
+	return copy != NULL &&
+	       strcmp(disk_file_name(copy->to.path), disk_file_name(disk->path)) != 0;
+}
+
 static int check_states(struct host_check *s, const char *except_owner)
 {
 	static struct disk_list record; /* Both are too large for the stack. */
 	static struct guest_state state;
 	const struct engine_view *view = s->context->view;
-	for (record.tag[0] = '\0'; kept_next_in_order(view, &record);) {
-		if (is_deleted_too(s, &record) || strcmp(record.owner, except_owner) == 0 ||
+	const char *const *texts = texts_of(s->release);
+	struct step_why objection = {""};
+	uint64_t oldest = UINT64_MAX; /* of the states that object, since it can be deleted first */
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, texts, &record);) {
+		if (kept_operation(&record) >= oldest || is_deleted_too(s, &record) ||
+		    strcmp(record.owner, except_owner) == 0 ||
 		    !state_of_record(view, &record, &state))
 			continue;
 		if (!view_member_by_id(view, record.source, &s->host))
@@ -71,16 +107,28 @@ static int check_states(struct host_check *s, const char *except_owner)
 		for (uint32_t i = 0; i < state.count * s->release->count; i++) {
 			const struct released_disk *disk = &s->release->disks[i / state.count];
 			unsigned long long id = kept_operation(&record);
-			if (!state_loses(s, &state.disks[i % state.count], disk))
+			const struct state_disk *needed = &state.disks[i % state.count];
+			if (is_another_copy(snapshot_disk(&record, &state, needed->label), disk) ||
+			    !state_loses(s, needed, disk))
 				continue;
-			verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
+			verdict_cause(&objection, STEP_FAILED, CAUSE_IN_USE,
 			              "the kept state %llu of '%s' needs %s; to delete that state "
 			              "with its old disks: essaim volume confirm %llu",
 			              id, state.guest.row.name, disk->path, id);
-			return -EBUSY;
+			if (is_snapshot(&record))
+				verdict_cause(&objection, STEP_FAILED, CAUSE_IN_USE,
+				              "the snapshot '%s' of '%s' needs %s; to delete it: "
+				              "essaim vm remove-snapshot %s %llu",
+				              record.snapshot, state.guest.row.name, disk->path,
+				              record.owner, id);
+			oldest = id;
+			break;
 		}
 	}
-	return 0;
+	if (oldest == UINT64_MAX)
+		return 0;
+	*s->why = objection;
+	return -EBUSY;
 }
 
 bool state_of_another_needs(const struct plan_context *context, const struct disk_end *disk,

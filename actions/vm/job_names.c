@@ -110,7 +110,7 @@ static int bind_kept(const struct engine_view *view, const struct job_row *job, 
 	bool of_volume = strchr(title, '/') != NULL, has_old_record = false;
 	if (kept_title_is_ambiguous(view, title, why))
 		return -EINVAL;
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
 		if (!kept_is_meant(&kept, title))
 			continue;
 		uint64_t owner = of_volume ? kept.disks[0].id : disk_id_from(kept.owner);

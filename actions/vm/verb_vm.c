@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/history/snapshot.h"
 #include "proto/text/value.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -151,6 +152,9 @@ static bool rows_undefine(const struct step_context *context, enum operation_sta
 	memo_get(context->memo, "name", name, sizeof name);
 	if (state != OPERATION_DONE || !vm_find(context->view, name, &kept, &version))
 		return true;
+	char owner[VM_UUID_TEXT];
+	vm_uuid_text(&kept.row.uuid, owner);
+	snapshots_say_staying(context->view, owner, why->text);
 	return vm_change(out, &kept.row, true, version);
 }
 

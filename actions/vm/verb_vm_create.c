@@ -50,7 +50,7 @@ static struct bytes split_settings(struct bytes blob, struct operation_plan *out
 static void warn_if_too_large(const struct engine_view *view, const struct volume_place *disk, uint64_t size, struct operation_plan *out)
 {
 	char amount[SIZE_SAID], text[128];
-	if (disk->volume.sparse || (!storage_has_path(disk->storage.type) && disk->storage.type != STORAGE_LVM))
+	if (disk->volume.sparse || storage_has(&disk->storage, CAPABILITY_THIN) || storage_is_replicated(&disk->storage))
 		return;
 	struct storage_seen seen = storage_reported(view, disk->node.id, &disk->storage);
 	say(text, sizeof text, "warning: this will probably fail, because the storage has only %s free", size_say(seen.free, false, amount));

@@ -18,12 +18,6 @@
 
 static struct vm_kept kept; /* large, and used for the length of one call */
 
-bool vm_many_named(const struct arguments *arguments)
-{
-	return arguments_get(arguments, "name") == NULL ||
-	       arguments_get(arguments, "more") != NULL || arguments_get(arguments, "tag") != NULL;
-}
-
 bool vm_many_applies(const struct plan_context *context)
 {
 	return vm_many_named(context->arguments);
@@ -129,6 +123,7 @@ static int find_machines(const struct plan_context *context, json_t *machines, j
 	for (uint32_t cursor = 0;
 	     r == 0 && (all || tag != NULL) && vm_next(context->view, &cursor, &kept);) {
 		bool chosen = all ? !backup_is_waived(&kept.row) : has_tag(kept.row.tags, tag);
+		chosen = chosen && !(kept.row.is_template && strcmp(context->verb, "start") == 0);
 		tagged = tagged || chosen;
 		if (chosen && !is_listed(machines, kept.row.name))
 			insert_tagged(context, machines, named);

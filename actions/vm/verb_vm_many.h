@@ -29,8 +29,12 @@ extern const struct verb verb_many_start, verb_many_shutdown, verb_many_stop, ve
     verb_many_reset, verb_many_pause, verb_many_resume, verb_many_migrate;
 extern const struct verb verb_vm_signal;
 
-/* False if the arguments name exactly one machine. */
-bool vm_many_named(const struct arguments *arguments);
+/* False if the arguments name exactly one machine. Inline, so that helpers link no verbs. */
+static inline bool vm_many_named(const struct arguments *arguments)
+{
+	return arguments_get(arguments, "name") == NULL ||
+	       arguments_get(arguments, "more") != NULL || arguments_get(arguments, "tag") != NULL;
+}
 
 /* For a variant of another noun. A finisher may take options from the children, and returns a last
  * child or NULL. */

@@ -118,7 +118,8 @@ static bool rows_reclaim(CONTEXT, enum operation_state state, struct verb_change
 		return false;
 	placement_rejoin(row, context->operation->targets[0]);
 	row->node = context->operation->targets[0];
-	row->home = row->armed = 0;
+	row->home = 0;
+	vm_disarm(row);
 	row->autostart = row->autostart || step_argument(context, "autostart") != NULL ||
 	                 vm_starts_itself(context, why) == STEP_OK;
 	verdict_why(why, STEP_OK, "took back the virtual machine %s%s", context->operation->subject,

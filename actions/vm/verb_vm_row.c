@@ -86,7 +86,8 @@ static int plan_arm(const struct plan_context *context, struct operation_plan *o
 		verdict_why(why, STEP_FAILED, "it does not have ha = restart: essaim vm set %s --ha restart", place.row->name);
 		r = -EINVAL;
 	}
-	say(out->told, sizeof out->told, "arm '%s', so that its host stops it if the permit expires", r == 0 ? place.row->name : "it");
+	say(out->told, sizeof out->told, "arm '%s'%s", r == 0 ? place.row->name : "it",
+	    r == 0 && place.row->fast ? " for fast fail-over" : ", so that its host stops it if the permit expires");
 	if (r == 0)
 		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && vm_armed(place.row) && given(context, "arriving") != NULL)
@@ -101,14 +102,19 @@ static bool rows_arm(CONTEXT, enum operation_state state, struct verb_changes *o
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL)
 		return state != OPERATION_DONE;
-	if (state != OPERATION_DONE && (row->armed != host || vm_node_was_lost(context)))
+	struct step_why ignored;
+	bool loses_fast = row->fast_armed && !vm_can_fail_over(context->view, row, &ignored);
+	if (state != OPERATION_DONE && ((row->armed != host && !loses_fast) || vm_node_was_lost(context)))
 		return true;
 	if (state != OPERATION_DONE) { /* as far as anybody knows it is guarded no more: then it must not be started elsewhere */
-		row->armed = 0;
+		vm_disarm(row);
 		return vm_change(out, row, false, version);
 	}
-	row->armed = host;
-	if (row->restart && row->node == row->armed && vm_note_armed_host(row->armed, row->name, out) && vm_change(out, row, false, version))
+	if (step_argument(context, "arriving") != NULL && !vm_armed(row))
+		return true; /* It may hold no lock, so its check may have been made under other settings. */
+	row->fast_armed = row->fast;
+	row->armed = row->fast ? 0 : host;
+	if (row->restart && row->node == host && vm_note_armed_host(host, row->name, out) && vm_change(out, row, false, version))
 		return true;
 	verdict_why(why, STEP_FAILED, "its ha setting or its placement changed meanwhile");
 	return false;
@@ -119,8 +125,12 @@ static CHECK(can_be_armed)
 	enum step_verdict verdict = vm_placed_here(context, why);
 	if (verdict != STEP_OK)
 		return verdict;
+	if (!vm_ledger_follows(context)) /* The master commits the kind of fail-over that its own ledger has. */
+		return verdict_why(why, STEP_WAIT, "this node's ledger is behind");
 	const struct vm_row *row = vm_row_now(context, NULL, why);
-	return row != NULL && vm_can_fail_over(context->view, row, why) ? vm_guarded(context, why) : STEP_FAILED;
+	if (row == NULL || !vm_can_fail_over(context->view, row, why))
+		return STEP_FAILED;
+	return row->fast ? STEP_OK : vm_guarded(context, why);
 }
 
 static const struct verb_step arm_steps[] = {{.name = "check that its host guards it", .check = can_be_armed, .harmless = true}};

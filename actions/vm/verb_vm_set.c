@@ -12,7 +12,9 @@
 
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_options.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/verb_vm_set.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/vm/migration/vm_portable.h"
@@ -46,17 +48,32 @@ static bool is_redefined(const struct arguments *arguments)
 	return vm_options_changed(arguments, 0) || arguments_get(arguments, "hardware") != NULL;
 }
 
+static bool asks_for_fast(const struct arguments *arguments)
+{
+	const char *failover = arguments_get(arguments, "failover");
+	return failover != NULL && strcmp(failover, "fast") == 0;
+}
+
 /* What was given, into the row. 0, or -EINVAL. */
 static int take_settings(const struct arguments *arguments, struct vm_row *row, struct step_why *why)
 {
 	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
 	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
-	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_redefined(arguments) && !placement_is_given(arguments))
+	const char *failover = arguments_get(arguments, "failover"), *template = arguments_get(arguments, "template");
+	if (ha == NULL && asks_for_fast(arguments))
+		ha = "restart";
+	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && failover == NULL && template == NULL && !is_redefined(arguments) && !placement_is_given(arguments))
 		verdict_why(why, STEP_FAILED, "no setting was given: use --memory, --cpus, --iso, --autostart, --order, --tags, --nodes, --apart, --ha or another option");
 	else if (ha != NULL && strcmp(ha, "restart") != 0 && strcmp(ha, "no") != 0)
 		verdict_why(why, STEP_FAILED, "--ha must be restart or no, not '%.40s'", ha);
+	else if (failover != NULL && !asks_for_fast(arguments) && strcmp(failover, "normal") != 0)
+		verdict_why(why, STEP_FAILED, "--failover must be fast or normal, not '%.40s'", failover);
+	else if (ha != NULL && strcmp(ha, "no") == 0 && asks_for_fast(arguments))
+		verdict_why(why, STEP_FAILED, "--failover fast includes --ha restart: leave out --ha no");
 	else if (autostart != NULL && strcmp(autostart, "yes") != 0 && strcmp(autostart, "no") != 0)
 		verdict_why(why, STEP_FAILED, "--autostart must be yes or no, not '%.40s'", autostart);
+	else if (template != NULL && strcmp(template, "yes") != 0 && strcmp(template, "no") != 0)
+		verdict_why(why, STEP_FAILED, "--template must be yes or no, not '%.40s'", template);
 	else if (order != NULL && !take_order(order, &row->order))
 		verdict_why(why, STEP_FAILED, "--order must be 1 to %d, or none, not '%.40s'", VM_ORDER_MAX, order);
 	else if (tags != NULL && (strlen(tags) > VM_TAGS_MAX || !vm_tags_legal(tags)))
@@ -66,12 +83,17 @@ static int take_settings(const struct arguments *arguments, struct vm_row *row, 
 		row->autostart = autostart != NULL ? strcmp(autostart, "yes") == 0 : row->autostart;
 		if (ha != NULL && row->restart != (strcmp(ha, "restart") == 0)) {
 			row->restart = !row->restart;
-			row->armed = 0;
+			vm_disarm(row);
 			row->wanted = VM_WANTED_UNKNOWN;
 		}
+		row->fast = row->restart && (failover != NULL ? asks_for_fast(arguments) : row->fast);
 		if (tags != NULL)
 			memcpy(row->tags, tags, strlen(tags) + 1);
-		return 0;
+		row->is_template = template != NULL ? strcmp(template, "yes") == 0 : row->is_template;
+		if (!row->is_template || (!row->restart && !row->autostart))
+			return 0;
+		verdict_why(why, STEP_FAILED, "a template cannot start, so it cannot have HA or autostart: add %s",
+		            template != NULL ? "--ha no --autostart no" : "--template no");
 	}
 	return -EINVAL;
 }
@@ -157,6 +179,43 @@ static int plan_resized(const struct plan_context *context, const struct vm_plac
 	return r;
 }
 
+static int check_fast(const struct engine_view *view, const struct vm_row *row, struct step_why *why)
+{
+	why->text[0] = '\0';
+	if (view_level(view) < VM_FAST_LEVEL) {
+		verdict_why(why, STEP_FAILED, "--failover fast needs every member to run this version of essaim: essaim node list");
+		return -EPROTO;
+	}
+	fast_object(view, row, why);
+	return why->text[0] == '\0' && vm_can_fail_over(view, row, why) ? 0 : -EINVAL;
+}
+
+static int check_template(const struct plan_context *context, const struct vm_row *row, struct step_why *why)
+{
+	struct vm_seen vm;
+	if (view_level(context->view) < VM_TEMPLATE_LEVEL) {
+		verdict_why(why, STEP_FAILED, "--template needs every member to run this version of essaim: essaim node list");
+		return -EPROTO;
+	}
+	if (!vm_described_by_host(context, row, &vm)) {
+		if (context->preflight != NULL && context->preflight->waits)
+			return 0;
+		vm_described(context->view, row, &vm);
+	}
+	if (!vm_state_alive(vm.state))
+		return 0;
+	verdict_cause(why, STEP_FAILED, CAUSE_RUNNING, "it is %s: essaim vm shutdown %s", vm_state_name(vm.state), SHELL_WORD(row->name));
+	return -EBUSY;
+}
+
+static void remark_on_failover(const struct arguments *arguments, const struct vm_row *row, char *text, size_t size)
+{
+	if (asks_for_fast(arguments))
+		say_more(text, size, FAST_FAILOVER_WARNING);
+	else if (arguments_get(arguments, "failover") != NULL && row->fast_armed)
+		say_more(text, size, "fast fail-over ends once its host guards it with a watchdog");
+}
+
 static int plan_set(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
@@ -173,6 +232,10 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 		verdict_why(why, STEP_FAILED, "not before every member runs a version of essaim that has --ha restart: essaim node list");
 		r = -EPROTO;
 	}
+	if (r == 0 && wanted.is_template && !place.row->is_template)
+		r = check_template(context, place.row, why);
+	if (r == 0 && asks_for_fast(context->arguments))
+		r = check_fast(context->view, &wanted, why);
 	if (r == 0 && wanted.restart && arguments_get(context->arguments, "ha") != NULL && !vm_can_fail_over(context->view, &wanted, why))
 		r = -EINVAL;
 	if (r == 0)
@@ -180,6 +243,7 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 	if (r == 0 && resized)
 		return plan_resized(context, &place, out, why);
 	say(out->told, sizeof out->told, "change the settings of '%s'", place.row->name);
+	remark_on_failover(context->arguments, &wanted, out->told, sizeof out->told);
 	out->target_count = 1;
 	out->targets[0] = view_anybody(context->view, context->from);
 	return r;
@@ -279,6 +343,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 		return false;
 	if (vm_options_changed(&context->operation->arguments, VM_OPTION_LIVE) && (vm_alive(context, why) == STEP_OK || is_saved(context)))
 		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
+	remark_on_failover(&context->operation->arguments, row, why->text, sizeof why->text);
 	return true;
 }
 
@@ -345,6 +410,8 @@ static const struct verb_argument set_arguments[] = {
 	{"hardware", ARGUMENT_TEXT, false, "names the other settings that the definition changes"},
 	{"recorded", ARGUMENT_TEXT, false, "the digest of the recorded definition when the new one was made"},
 	{"autostart", ARGUMENT_TEXT, false, "yes or no: start it when its node has booted"},
+	{"template", ARGUMENT_TEXT, false, "yes or no: it can be cloned, but not started"},
+	{"failover", ARGUMENT_TEXT, false, "fast or normal"},
 	VM_RECORD_ARGUMENTS,
 };
 

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "proto/text/arguments.h"
 #include "proto/text/shell.h"
@@ -61,6 +62,10 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 		verdict_why(why, STEP_FAILED, "fail-over is suspended by ha-maintenance");
 		r = -EPERM;
 	}
+	if (r == 0 && place.row->is_template) {
+		verdict_why(why, STEP_FAILED, VM_IS_TEMPLATE, SHELL_WORD(place.row->name));
+		r = -EBUSY;
+	}
 	if (r == 0)
 		r = vm_startable(context, &place, why);
 	if (r < 0)
@@ -101,7 +106,8 @@ static bool place_on(CONTEXT, node_id from, node_id to, node_id home, enum leave
 		if (kept.row.node == to)
 			return true;
 		bool there = kept.row.node == from || VIEW_WEAKENED(context->view, ENGINE_WEAK_PERMIT_ANY_STOPPED);
-		if (there && proof != LEAVE_NOT && !leave_is_sure(leave_proof_of_vm(context->view, &kept.row))) {
+		if (there && proof != LEAVE_NOT &&
+		    !leave_is_sure((proof == LEAVE_REPLICA ? leave_proof_to_start : leave_proof_of_vm)(context->view, &kept.row))) {
 			verdict_why(why, STEP_FAILED, "its old host is back: try again");
 			return false;
 		}
@@ -111,10 +117,15 @@ static bool place_on(CONTEXT, node_id from, node_id to, node_id home, enum leave
 			verdict_why(why, STEP_FAILED, "its new host no longer answers");
 			return false;
 		}
+		if (there && proof == LEAVE_REPLICA && !fast_begin_takeover(context->view, &kept.row, out))
+			return false;
+		if (out->more)
+			return true;
 		vm_row_move(context->view, &kept.row, to);
 		kept.row.home = home == to ? 0 : home;
 		/* It starts only under the new host's guard, so that host may die at any moment. The wait for a dead host stays over. */
-		bool waits_anew = stays_armed && (forward || leave_read(context->memo).proof == LEAVE_ASKED);
+		bool waits_anew = (stays_armed || kept.row.fast_armed) && proof != LEAVE_REPLICA &&
+		                  (forward || leave_read(context->memo).proof == LEAVE_ASKED);
 		if (stays_armed || (!forward && leave_read(context->memo).proof == LEAVE_WAITED))
 			kept.row.armed = to;
 		if (there && (!waits_anew || vm_note_new_host(context->view, &kept.row, out)) && vm_change(out, &kept.row, false, version))
@@ -160,7 +171,7 @@ static void warn_if_emulated(CONTEXT, struct step_why *why)
 }
 
 /* Nothing of it is left there: it belongs where it was. */
-static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+static bool placement_rows(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
 {
 	const struct leave_note note = leave_read(context->memo);
 	if (state == OPERATION_DONE)
@@ -170,6 +181,15 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 	if (state != OPERATION_UNDONE || note.proof == LEAVE_NOT)
 		return true;
 	return place_on(context, goes_to(context), note.from, note.home, LEAVE_NOT, out, why);
+}
+
+static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	const struct leave_note note = leave_read(context->memo);
+	const struct vm_row *row = note.proof == LEAVE_REPLICA ? vm_row_now(context, NULL, why) : NULL;
+	if (row != NULL && state != OPERATION_DONE && vm_takeover_is_unclaimed(context, row))
+		state = OPERATION_UNDONE;
+	return placement_rows(context, state, out, why) && (row == NULL || fast_end_takeover(context->view, row, note.from, out));
 }
 
 /* ---- the steps ---- */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "proto/text/arguments.h"
 #include "actions/vm/ha/ability.h"
@@ -98,7 +99,8 @@ static int leave(const struct plan_context *context, struct vm_place *place, str
 {
 	char id[17];
 	node_id_format(place->row->node, id);
-	place->leaves = leave_proof_of_vm(context->view, place->row);
+	bool starts = context->verb != NULL && strcmp(context->verb, "start") == 0;
+	place->leaves = (starts ? leave_proof_to_start : leave_proof_of_vm)(context->view, place->row);
 	if (place->leaves == LEAVE_ASKED)
 		return node_serves(context, &place->node, &place->row->uuid, why);
 	if (place->leaves != LEAVE_NOT)

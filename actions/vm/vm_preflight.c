@@ -226,6 +226,18 @@ static int describe(const struct plan_context *context, struct vm_seen *out, str
 	return status == 0 && driver_read(answer, out) != DRIVER_VM ? UNDESCRIBED : status;
 }
 
+bool vm_described_by_host(const struct plan_context *context, const struct vm_row *row,
+                          struct vm_seen *out)
+{
+	struct engine_member host;
+	struct bytes answer;
+	struct step_why ignored;
+	return context->preflight != NULL && view_member_by_id(context->view, row->node, &host) &&
+	       vm_host_can_be_asked(context->view, &host) &&
+	       ask_about(context, host.id, "describe", row, NULL, &answer, &ignored) == 0 &&
+	       driver_read(answer, out) == DRIVER_VM;
+}
+
 static int describe_stopped(const struct plan_context *context, struct vm_seen *out,
                             struct step_why *why)
 {
@@ -288,6 +300,8 @@ int vm_preflight_revert(const struct plan_context *context, struct step_why *why
 int vm_preflight_clone(const struct plan_context *context, struct step_why *why)
 {
 	struct vm_seen vm;
+	if (arguments_get(context->arguments, "snapshot") != NULL)
+		return 0;
 	int status = describe_stopped(context, &vm, why);
 	if (status != 0)
 		return result_of(status);

@@ -23,6 +23,10 @@ int vm_ask_in_dry_run(const struct plan_context *context, struct host_question q
 int vm_check_confirmed(const struct plan_context *context, const struct vm_row *row,
                        struct step_why *why);
 
+/* What the guest's host says now. False: it has not answered. */
+bool vm_described_by_host(const struct plan_context *context, const struct vm_row *row,
+                          struct vm_seen *out);
+
 /* These wait until the host's report is current, because their plans take the disks from it. */
 int vm_preflight_delete(const struct plan_context *context, struct step_why *why);
 int vm_preflight_revert(const struct plan_context *context, struct step_why *why);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/network/networks.h"
 #include "proto/text/arguments.h"
 #include "actions/storage/storage_rows.h"
@@ -84,7 +85,7 @@ static const struct lvm_uuid *reference_of(const struct objections *o, const str
 /* Its disks are looked at on its node before it starts; whether a shared storage is the same, only facts can say. */
 static bool must_be_seen(const struct storage_row *storage)
 {
-	return storage->shared && storage->type != STORAGE_DRBD_LVM && storage->type != STORAGE_DRBD;
+	return storage->shared && !storage_is_replicated(storage);
 }
 
 static void object_to_storage(struct objections *o, const struct storage_row *storage)
@@ -257,7 +258,7 @@ static struct objections *begin(const struct engine_view *view, const struct vm_
 	o->view = view;
 	o->uuid = row->uuid;
 	o->placed = row->node;
-	o->left = leave_proof_of_vm(view, row) > LEAVE_ASKED;
+	o->left = leave_proof_to_start(view, row) > LEAVE_ASKED;
 	o->why = why;
 	o->unseen = false;
 	why->text[0] = '\0';

@@ -7,6 +7,7 @@
 #include "actions/engine/verb.h"
 #include "proto/records/vm.h"
 
+#define VM_IS_TEMPLATE "it is a template: clone it, or run essaim vm set %s --template no"
 #define VM_CHANGED_MEANWHILE "its definition was changed meanwhile: try again"
 
 /* A row with room for its definition, which points into it: not to be copied. */

@@ -207,10 +207,10 @@ static const char *root_allocation(CONTEXT, const struct vm_row *container)
 	if (!vm_needs_find(&needs, NEED_DISK, &root) ||
 	    !disk_storage_of(context->view, context->self, copy != NULL ? copy->to.path : root.source, &storage))
 		return NULL;
-	if (storage.type == STORAGE_DRBD)
-		return storage_find(context->view, storage.source, &below, NULL) && storage_has_pool(below.type) ? "thin" : NULL;
-	if (storage_has_group(storage.type))
-		return storage_has_pool(storage.type) ? "thin" : NULL;
+	if (storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES))
+		return storage_find(context->view, storage.source, &below, NULL) && storage_has(&below, CAPABILITY_THIN) ? "thin" : NULL;
+	if (storage_has(&storage, CAPABILITY_LOGICAL))
+		return storage_has(&storage, CAPABILITY_THIN) ? "thin" : NULL;
 	if (copy != NULL)
 		return disk_is_reserved(copy) ? "reserved" : "thin";
 	disks_describe_source(context->view, context->self, root.source, &disk);

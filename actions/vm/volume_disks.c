@@ -19,22 +19,6 @@
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
-void volume_mapped(const char *group, const char *name, char *out, size_t size)
-{
-	const char *const parts[] = {group, name};
-	size_t used = (size_t)snprintf(out, size, "/dev/mapper/");
-	for (int i = 0; i < 2; i++) {
-		for (const char *at = parts[i]; *at != '\0' && used + 3 < size; at++) {
-			out[used++] = *at;
-			if (*at == '-')
-				out[used++] = '-';
-		}
-		if (i == 0 && used + 1 < size)
-			out[used++] = '-';
-	}
-	out[used] = '\0';
-}
-
 bool volume_lock_disk(const struct volume_place *place, const char *name, struct lock_list *locks)
 {
 	char path[VM_PATH_MAX + 1];

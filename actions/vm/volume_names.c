@@ -23,7 +23,7 @@ bool path_is_mentioned(const struct engine_view *view, const char *path)
 				return true;
 		}
 	}
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, KEPT_TEXTS(path), &kept);) {
 		for (uint32_t i = 0; i < kept.count; i++) {
 			const struct disk_end *from = &kept.disks[i].from;
 			if (strcmp(from->path, path) == 0 &&
@@ -49,7 +49,7 @@ bool volume_name_is_taken(const struct engine_view *view, const char *storage, c
 	if (path_is_mentioned(view, path))
 		return true;
 	say(path, sizeof path, "%s/%s.qcow2", row.path, name);
-	return storage_has_path(row.type) && path_is_mentioned(view, path);
+	return storage_has(&row, CAPABILITY_FILES) && path_is_mentioned(view, path);
 }
 
 void volume_name_choose(const struct engine_view *view, const char *storage, const char *wanted,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/coupling/coupling.h"
 #include "node/access/guest_scope.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -115,20 +116,32 @@ bool access_is_valid(const struct access *access, const struct caller *caller)
 	        account_is_current(access->body->gossip, &caller->account));
 }
 
+static struct caller caller_of_token(const struct gossip *g, struct account_id id,
+                                     const struct hash *secret)
+{
+	struct account account;
+	struct now now;
+	if (account_find(g, &id, &account) && secret_matches(secret, &account.token))
+		return access_caller_of(&id, &account);
+	body_clock_read(&now);
+	return (struct caller){.who = "an unknown token",
+	                       .account = id,
+	                       .unconfirmed = !coupling_ledger_current(g, &now),
+	                       .secret = *secret};
+}
+
 /* `text` is NAME.SECRET. */
-static struct caller caller_of_token(const struct gossip *g, const char *text)
+static struct caller read_token(const struct gossip *g, const char *text)
 {
 	char name[ACCOUNT_NAME_MAX + 2];
 	struct account_id id;
-	struct account account;
 	struct hash hash;
 	const char *dot = strrchr(text, '.');
 	snprintf(name, sizeof name, "%.*s", dot == NULL ? 0 : (int)(dot - text), text);
 	if (dot == NULL || account_name(REGISTRY_API_TOKEN, name, &id, NULL) < 0 ||
-	    !secret_hash(dot + 1, &hash) || !account_find(g, &id, &account) ||
-	    !secret_matches(&hash, &account.token))
+	    !secret_hash(dot + 1, &hash))
 		return (struct caller){0};
-	return access_caller_of(&id, &account);
+	return caller_of_token(g, id, &hash);
 }
 
 static struct caller caller_of_session(const struct access *access, const struct hash *secret)
@@ -162,7 +175,7 @@ void access_present(struct client *client, const char *secret, const char *addre
 	struct caller caller = {0};
 	struct hash hash;
 	if (secret != NULL && strncmp(secret, API_TOKEN_PREFIX, prefix) == 0)
-		caller = caller_of_token(client->body->gossip, secret + prefix);
+		caller = read_token(client->body->gossip, secret + prefix);
 	else if (secret != NULL && secret_hash(secret, &hash))
 		caller = caller_of_session(client->control->access, &hash);
 	client->remote = true;
@@ -249,7 +262,10 @@ static void run_if_valid(struct client *client)
 	event_del(client->limit);
 	has_master(client->control->access);
 	session_store_read(client->control->access->store);
-	if (client->caller.unconfirmed)
+	if (client->caller.unconfirmed && client->caller.account.key[0] == REGISTRY_API_TOKEN)
+		client->caller = caller_of_token(client->body->gossip, client->caller.account,
+		                                 &client->caller.secret);
+	else if (client->caller.unconfirmed)
 		client->caller = caller_of_session(client->control->access, &client->caller.secret);
 	client->caller.unconfirmed = false;
 	set_caller(client, client->caller);
@@ -264,7 +280,8 @@ void access_confirm(struct client *client, const struct command_row *command, co
                     access_granted *run)
 {
 	bool unconfirmed = client->caller.unconfirmed && !command->anonymous;
-	if (unconfirmed && !has_master(client->control->access)) {
+	bool is_session = client->caller.account.key[0] != REGISTRY_API_TOKEN;
+	if (unconfirmed && is_session && !has_master(client->control->access)) {
 		client_refuse(client, ERROR_NO_MASTER, "essaim status",
 		              "the session cannot be checked",
 		              "this node does not know it and has no master; log in here, or use "

@@ -98,8 +98,8 @@ static const char *level_mark(const struct exchange *x)
 {
 	static const char *const added[][2] = {
 	    {"vm create", " os kvm boot disk_bus card_model cpu_model localtime description vlan tags order nodes apart ha "},
-	    {"vm set", " os kvm "},
-	    {"vm clone", " host_devices "},
+	    {"vm set", " os kvm failover template "},
+	    {"vm clone", " host_devices snapshot "},
 	    {"vm import", " host_devices network vlan old_passwd old_group "},
 	    {"ct create", " network vlan sparse description tags order nodes apart ha "},
 	    {"backup run", " all job incremental "},

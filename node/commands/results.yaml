@@ -398,6 +398,7 @@ Topology:
         required: [name, host, ha, armed, drbd]
         properties: {
           name: {type: string}, host: {type: string, nullable: true}, ha: {type: boolean}, armed: {type: boolean},
+          fast: {type: boolean},
           drbd: {type: string, nullable: true}, nodes: {type: array, items: {type: string}}, apart: {type: string}}
 BackupLine:
   anyOf:
@@ -805,6 +806,7 @@ Storage:
     pool: {type: string}
     network: {type: string}
     port: {type: integer}
+    capabilities: {type: array, items: {type: string}}
     all_nodes: {type: boolean}
     nodes: {type: array, items: {type: string}}
     seen:
@@ -990,7 +992,7 @@ KeptDisks:
         required: [operation, owner, node, path, size, expires, expires_in_ms]
         properties: {
           operation: {type: integer}, owner: {type: string}, node: {type: string}, path: {type: string},
-          size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}}
+          size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}, snapshot: {type: string}}
 KeptStates:
   type: object
   required: [name, uuid, deleted, states, namesakes]
@@ -1009,7 +1011,11 @@ KeptStates:
           operation: {type: integer}
           command: {type: string}
           node: {type: string}
+          snapshot: {type: string, description: Its name; absent if the state is not a snapshot}
+          job: {type: string, description: The job that took the snapshot}
+          peer: {type: string, description: The other host that has the snapshot}
           whole: {type: boolean, description: False if a disk or the definition is missing or out of reach}
+          firmware_lost: {type: boolean, description: 'The host with the UEFI variables and TPM state of a snapshot is gone.'}
           out_of_reach: {type: boolean, description: The state needs a host that has left the cluster}
           age_ms: {type: integer}
           expires: {type: boolean}
@@ -1144,6 +1150,7 @@ Machine:
     cpus: {type: integer}
     persistent: {type: boolean}
     autostart: {type: boolean}
+    template: {type: boolean}
     backup_age_seconds: {type: integer, description: 'Of its last complete backup, if it has had one.'}
     order: {type: integer}
     ha: {type: string, enum: ['no', restart, not armed]}
@@ -1163,9 +1170,12 @@ Machine:
       type: string
       enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
              no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-             no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write, maintenance, suspended]
+             no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write, maintenance, suspended,
+             host_silent, cut_off]
     ha_reason: {type: string}
     failover_to: {type: string}
+    failover: {type: string, enum: [normal, fast]}
+    failover_in_effect: {type: string, enum: [none, normal, fast]}
     nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}
     apart: {type: string, description: 'Its group, or empty.'}
     shares_host_with: {type: array, items: {type: string}, description: The other machines of its group on its host.}

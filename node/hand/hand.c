@@ -434,6 +434,8 @@ static bool finished(struct hand *h)
 		if (h->jobs[i].state == JOB_RUNNING || h->jobs[i].state == JOB_ENDED)
 			return false;
 	}
+	if (!pause_guard_allows_exit(&h->pauses, clock_now()))
+		return false;
 	if (!h->watchdog.ending)
 		drop_daemon(h, clock_now()); /* the daemon must allow no start after the last look */
 	return watchdog_ended(&h->watchdog);
@@ -451,6 +453,8 @@ static int sleep_ms(struct hand *h, instant now)
 		due = now + STATE_EVERY;
 	if (watchdog_due(&h->watchdog) < due)
 		due = watchdog_due(&h->watchdog);
+	if (h->pauses.due < due)
+		due = h->pauses.due;
 	for (int i = 0; i < HAND_JOBS_MAX; i++) {
 		const struct job *job = &h->jobs[i];
 		if (job_due(job) < due)
@@ -491,6 +495,15 @@ static bool starts_machine(const struct hand *h)
 	return false;
 }
 
+static bool takes_snapshot(const struct hand *h)
+{
+	for (int i = 0; i < HAND_JOBS_MAX; i++) {
+		if (h->jobs[i].state != JOB_FREE && h->jobs[i].run.program == PROGRAM_SNAPSHOT)
+			return true;
+	}
+	return false;
+}
+
 void hand_loop(struct hand *h)
 {
 	while (!finished(h)) {
@@ -505,6 +518,7 @@ void hand_loop(struct hand *h)
 			step_job(h, &h->jobs[i], now);
 		watchdog_step(&h->watchdog, &h->places, starts_machine(h));
 		start_waiting(h, now);
+		pause_guard_step(&h->pauses, &h->places, takes_snapshot(h), now);
 		tell_state(h, now);
 	}
 }

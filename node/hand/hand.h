@@ -22,6 +22,7 @@
 #ifndef ESSAIM_HAND_H
 #define ESSAIM_HAND_H
 
+#include "node/hand/pause_guard.h"
 #include "node/hand/watchdog.h"
 
 struct hand {
@@ -35,6 +36,7 @@ struct hand {
 	struct job_places places;
 	struct job jobs[HAND_JOBS_MAX];
 	struct watchdog watchdog;
+	struct pause_guard pauses;
 	uint32_t next_order;
 	struct hand_state told;
 	bool state_due;

@@ -1,6 +1,6 @@
 # The root process: little of its own, and of the others only the table and the words of its link.
-hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'spawn.c', 'watchdog.c', 'watchdog_state.c',
-  '../runner/hand_message.c')
+hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'pause_guard.c', 'spawn.c', 'watchdog.c', 'watchdog_state.c',
+  'common/pause_mark.c', '../runner/hand_message.c')
 libexec = get_option('prefix') / 'libexec' / 'essaim'
 hand = declare_dependency(dependencies: [actions, proto],
   link_whole: static_library('essaim-hand', hand_sources, c_args: strict, dependencies: [actions, proto]))
@@ -43,9 +43,11 @@ drbd_sources = files(
   'drbd/bitmap_end.c',
   'drbd/block_io.c',
   'drbd/build.c',
+  'drbd/clone.c',
   'drbd/device_users.c',
   'drbd/disk_changes.c',
   'drbd/disk_layout.c',
+  'drbd/fast_guest.c',
   'drbd/fence.c',
   'drbd/main.c',
   'drbd/mapper.c',
@@ -81,7 +83,6 @@ copy_sources = files(
   'copy/forward.c',
   'copy/holders.c',
   'copy/image.c',
-  'copy/logical.c',
   'copy/main.c',
   'copy/nbd_filter.c',
   'copy/pull.c',
@@ -94,6 +95,9 @@ copy_sources = files(
   'copy/system.c',
   'copy/targets.c',
   'copy/verify.c',
+  'volume/device.c',
+  'volume/file.c',
+  'volume/logical.c',
 )
 subdir('virt/edit')
 subdir('import')
@@ -218,15 +222,24 @@ backup_sources = files(
   'backup/thin.c',
   'backup/thin_dump.c',
   'backup/upkeep.c',
+  'common/pause_mark.c',
+  'snapshot/container.c',
+  'snapshot/pause.c',
+  'snapshot/peer.c',
+  'snapshot/replicas.c',
+  'snapshot/take.c',
+  'copy/firmware.c',
   'copy/holders.c',
   'copy/image.c',
-  'copy/logical.c',
   'copy/secondary.c',
   'copy/space.c',
   'copy/stamp.c',
   'copy/system.c',
   'copy/targets.c',
   'copy/verify.c',
+  'volume/device.c',
+  'volume/file.c',
+  'volume/logical.c',
   'lxc/definition.c',
   '../random_bytes.c',
   '../runner/stream_request.c',
@@ -236,7 +249,7 @@ backup = declare_dependency(dependencies: backup_dependencies,
   link_whole: static_library('essaim-backup', backup_sources,
     implicit_include_directories: false, # Our spawn.h would hide the system's.
     c_args: strict, dependencies: backup_dependencies))
-essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources,
+essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources, channel_sources,
   c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
 essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/fusermount.c', 'restic/main.c',
   '../runner/stream_request.c',
@@ -250,12 +263,12 @@ essaim_virt = []
 if libvirt.found()
   virt_dependencies = [devices, hand_common, actions, proto, libvirt, guest_xml, xxhash, threads]
   virt = declare_dependency(dependencies: virt_dependencies,
-    link_whole: static_library('essaim-virt', virt_sources,
+    link_whole: static_library('essaim-virt', virt_sources, permit_sources,
       c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: virt_dependencies))
   essaim_virt = executable('essaim-virt', virt_uri_sources, virt_main,
     c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
-  essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c',
+  essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c', 'snapshot/machine.c',
     'backup/machine_restore.c', 'backup/bitmap.c', 'backup/incremental.c', 'backup/piece_files.c', virt_uri_sources,
     c_args: strict, dependencies: [virt, backup, libvirt_qemu],
     install: true, install_dir: libexec)

@@ -8,9 +8,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "actions/storage/drivers/driver.h"
+#include "actions/vm/history/guest_state.h"
+#include "node/body_clock.h"
 #include "node/observe/usage_history.h"
 #include "node/requests/ok_to_stop.h"
 #include "node/requests/storages.h"
+#include "node/runner/engine_body.h"
 #include "node/runner/hand_client.h"
 #include "node/runner/step_log.h"
 #include "actions/programs.h"
@@ -76,6 +80,17 @@ static bool give_definition(struct tunnel *t, const char *uuid)
 	return false;
 }
 
+/* The same for `draft`, from the kept state with that tag. */
+static bool give_kept_definition(struct tunnel *t, const char *tag)
+{
+	static struct guest_state state; /* too large for the stack */
+	const struct bytes *xml = &state.guest.row.definition;
+	struct now now;
+	body_clock_read(&now);
+	return state_decode(kept_state(engine_body_view(t->all->body->engine, &now), tag), &state) &&
+	       bufferevent_write(t->near, xml->data, xml->size) == 0 && bufferevent_write(t->near, "", 1) == 0;
+}
+
 /* Of a serial console libvirt keeps others away, of a screen nobody does. NULL, or who has it. */
 static const char *taken(struct tunnel *t, const char *word, const char *uuid, bool take_over)
 {
@@ -138,7 +153,7 @@ static const char *begin_listing(struct tunnel *t, const char **name)
 	if (listings >= LISTINGS_MAX)
 		return "it is busy with other lists of files";
 	for (uint32_t cursor = 0; storages_next(t->all->body->gossip, &cursor, &row);) {
-		if (strcmp(row.name, *name) != 0 || !storage_has_path(row.type))
+		if (strcmp(row.name, *name) != 0 || !storage_has(&row, CAPABILITY_FILES))
 			continue;
 		*name = row.path;
 		t->lists_files = true;
@@ -177,6 +192,10 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 	    !give_definition(t, list[1])) {
 		close(pair[1]);
 		return "its host does not know that machine yet: try again";
+	}
+	if (request.count == 4 && strcmp(list[0], "draft") == 0 && !give_kept_definition(t, list[3])) {
+		close(pair[1]);
+		return "its host does not know that snapshot yet: try again";
 	}
 	json_t *answer = request.count == 2 ? own_answer(t->all->body, list[0], list[1]) : NULL;
 	if (answer != NULL)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/drivers/driver.h"
 #include "node/body_clock.h"
 #include "node/events/scripting_findings.h"
 #include "node/requests/drbd_holders.h"
@@ -163,7 +164,7 @@ static void add_own(void *context, const struct storages_node *node, const struc
 	struct patient_storage *s = &own->list[own->count++];
 	memcpy(s->name, own->row->name, sizeof s->name);
 	s->state = seen->state;
-	s->folder_size = storage_has_path(own->row->type) ? seen->size : 0;
+	s->folder_size = storage_has(own->row, CAPABILITY_FILES) ? seen->size : 0;
 	s->free = seen->free;
 }
 

@@ -13,6 +13,7 @@ const struct patient_drbd *drbd_checkup(struct body *body, const struct now *now
 	    .view = engine_body_view(body->engine, now),
 	    .self = status.self,
 	    .has_master = status.master_known,
+	    .head = storage_watch_drbd(body->storage),
 	    .configuration_error = storage_watch_drbd_error(body->storage),
 	    .failure = drbd_upkeep_failure,
 	};

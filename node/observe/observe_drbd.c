@@ -22,6 +22,7 @@
 #define ASK_EVERY 60 /* s: show and get-gi, if nothing changed */
 #define RESTART_MAX 60
 #define KERNEL_AGAIN 60   /* s, if its log cannot be read */
+#define LOSS_DELAY_US 100000 /* for the other events of the same change */
 #define HOLDERS_EVERY 5   /* s */
 #define PROGRESS_EVERY 5  /* s, while something is resynchronised: no event tells of that */
 
@@ -36,6 +37,7 @@ struct drbd_watch {
 	bool told, whole, lost; /* whole: the dump has come to its end; lost: events were left out */
 	uint32_t waited;  /* s for the end of the dump */
 	bool changed;     /* since it was told */
+	struct event *soon; /* A fast fail-over waits for the report of a lost peer. */
 	uint32_t ask_in;  /* s until the next round of questions */
 	uint32_t ask_at;  /* the next volume whose generation is asked for */
 	bool asking;
@@ -326,6 +328,13 @@ static void ask_progress(struct drbd_watch *w)
 
 /* ---- events ---- */
 
+static void on_soon(evutil_socket_t none, short what, void *context)
+{
+	struct drbd_watch *w = context;
+	if (w->changed && w->whole && !w->lost && w->head.state == INVENTORY_SEEN)
+		tell_seen(w);
+}
+
 static void on_line(void *context, const char *line)
 {
 	struct drbd_watch *w = context;
@@ -339,6 +348,8 @@ static void on_line(void *context, const char *line)
 		     strstr(line, " suspended:") != NULL || strstr(line, "disk:") != NULL ||
 		     strncmp(line, "create", 6) == 0))
 			w->ask_in = 0;
+		if (strstr(line, " connection:NetworkFailure") != NULL && !evtimer_pending(w->soon, NULL))
+			evtimer_add(w->soon, &((struct timeval){0, LOSS_DELAY_US}));
 		return;
 	case DRBD_LINE_COMPLETE:
 		w->whole = true;
@@ -542,7 +553,8 @@ struct drbd_watch *drbd_watch_create(struct body *body)
 	tool_open(&w->parser, body);
 	w->scratch.data = malloc(INVENTORY_SCRATCH);
 	w->scratch.size = INVENTORY_SCRATCH;
-	if (w->scratch.data == NULL) {
+	w->soon = evtimer_new(body->base, on_soon, w);
+	if (w->scratch.data == NULL || w->soon == NULL) {
 		drbd_watch_destroy(w);
 		return NULL;
 	}
@@ -557,6 +569,8 @@ void drbd_watch_destroy(struct drbd_watch *w)
 	tool_close(&w->asker);
 	tool_close(&w->kernel);
 	tool_close(&w->parser);
+	if (w->soon != NULL)
+		event_free(w->soon);
 	free(w->scratch.data);
 	free(w);
 }
@@ -580,7 +594,8 @@ void drbd_watch_set_trouble(struct drbd_watch *w, const char *name, const struct
 {
 	struct drbd_resource *r = drbd_resource_named(&w->seen, name);
 	if (r == NULL || (r->trouble.stalled == trouble->stalled && r->trouble.unreadable == trouble->unreadable &&
-	                  r->trouble.sector == trouble->sector && r->trouble.write_failed == trouble->write_failed))
+	                  r->trouble.sector == trouble->sector && r->trouble.write_failed == trouble->write_failed &&
+	                  r->trouble.unpausable == trouble->unpausable))
 		return;
 	r->trouble = *trouble;
 	w->changed = true;

@@ -361,6 +361,7 @@ static int clone_once(struct procedure *p)
 	    json_member(p->args, "limit_rate"), "seed", json_member(answer, "seed_path"),
 	    "definition", json_text(answer, "definition"));
 	json_object_set(args, "host_devices", json_member(p->args, "host_devices"));
+	json_object_set(args, "snapshot", json_member(answer, "snapshot"));
 	if (strcmp(json_text(answer, "kind"), "container") == 0)
 		code = prepare_container_clone(p, args);
 	if (code == CODE_DONE)

@@ -150,15 +150,14 @@ void verb_storage_files(struct client *client, const json_t *args)
 {
 	struct storage_row storage;
 	struct member_view only = {0};
+	struct step_why why;
 	const char *name = json_text(args, "name"), *node = json_text(args, "node");
 	if (!is_upgraded(client) || (node[0] != '\0' && !client_find_member(client, node, &only)))
 		return;
 	if (!storage_name_legal(name) || !storage_find(view_of(client), name, &storage, NULL))
 		storage_refuse_unknown(client, name);
-	else if (!storage_has_path(storage.type))
-		client_refuse(client, ERROR_FAILED, "essaim volume list", REFUSED,
-		              "'%s' is of type %s, which has no files", name,
-		              storage_type_name(storage.type));
+	else if (storage_lacks(&storage, CAPABILITY_FILES, "it has no files", &why))
+		client_refuse(client, ERROR_FAILED, "essaim volume list", REFUSED, "%s", why.text);
 	else if (only.id != 0 && (only.role == ROLE_WITNESS || !storage_on(&storage, only.id)))
 		client_refuse(client, ERROR_FAILED, "essaim storage list", REFUSED,
 		              "'%s' is not a storage of '%s'", name, only.name);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_call.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
@@ -72,8 +73,14 @@ static const char *objection(struct client *client, const json_t *args,
 		       "frozen";
 	if (marks_count && row->copies[side].outdated != 0)
 		return "this host's copy is outdated, so the other host has newer data";
-	if (marks_count && own >= 0 && status.master_known)
+	bool may_have_moved = fast_guest_of(view, row) != NULL;
+	if (marks_count && own >= 0 && status.master_known &&
+	    !fast_takeover_may_be_lost(view, row, own))
 		return "there is a master, so I/O resumes by itself if this copy is current";
+	if (may_have_moved && !json_is_true(json_object_get(args, "force")))
+		return "its guest has fast fail-over, and may have run on the other host since the "
+		       "freeze; if you are sure that it has not, or give up those writes, add "
+		       "--force";
 	if (strcmp(text_of(args, "confirm"), text_of(args, "name")) != 0)
 		return "--confirm must repeat the name";
 	return request.running ? "another resource is being resumed: try again" : NULL;

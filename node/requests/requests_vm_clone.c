@@ -6,6 +6,7 @@
 
 #include "actions/storage/disk_plan.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
@@ -62,27 +63,49 @@ static const char *first_storage(const struct engine_view *view, const struct vm
 	return first.storage.name[0] != '\0' ? first.storage.name : reported_storage(machine);
 }
 
-static void ask_host(struct client *c, const json_t *args, const json_t *machine, const char *first,
-                     bool seed)
+/* `snapshot` is the tag of the record that has `row`, or NULL. */
+static void ask_host(struct client *c, const json_t *args, const json_t *machine,
+                     const struct engine_view *view, const struct vm_row *row, const char *snapshot)
 {
+	const char *first = first_storage(view, row, machine);
+	bool seed = !vm_is_container(&row->uuid) && (json_truth(args, "seed") || has_seed(row));
 	const char *storage =
 	    json_member(args, "storage") != NULL ? json_text(args, "storage") : first;
 	json_t *devices = json_array();
 	json_t *changes = json_pack("{s:s, s:o}", "clone", json_text(args, "new"), "add", devices);
-	c->kept = json_pack("{s:s, s:s}", "node", json_text(machine, "node"), "kind",
-	                    json_text(machine, "kind"));
+	c->kept = json_pack("{s:s, s:s, s:s*}", "node", json_text(machine, "node"), "kind",
+	                    json_text(machine, "kind"), "snapshot", snapshot);
 	if (seed && storage[0] == '\0') {
 		REFUSE(c, "its cloud-init disk needs a storage, and the source is on none: add "
 		          "--storage");
 	} else if (!seed || vm_take_seed(c, storage, json_text(args, "new"), devices, c->kept)) {
 		char *word = json_dumps(changes, JSON_COMPACT);
 		vm_ask_definition(c, json_text(machine, "node"),
-		                  (const char *const[]){"edit", json_text(machine, "uuid"),
-		                                        word != NULL ? word : ""},
-		                  3);
+		                  (const char *const[]){snapshot != NULL ? "draft" : "edit",
+		                                        json_text(machine, "uuid"),
+		                                        word != NULL ? word : "", snapshot},
+		                  snapshot != NULL ? 4 : 3);
 		free(word);
 	}
 	json_decref(changes);
+}
+
+static void ask_snapshot_host(struct client *c, const json_t *args, json_t *machine,
+                              const struct engine_view *view, const struct vm_row *row)
+{
+	static struct disk_list record; /* Both are too large for the stack. */
+	static struct guest_state state;
+	struct engine_member host;
+	struct step_why why;
+	struct now now;
+	body_clock_read(&now);
+	if (snapshot_open(&(struct plan_context){.view = view, .now_wall = now.wall}, row,
+	                  json_text(args, "snapshot"), &record, &state, &host, &why) != 0) {
+		REFUSE(c, "%s", why.text);
+		return;
+	}
+	json_object_set_new(machine, "node", json_string(host.name));
+	ask_host(c, args, machine, view, &state.guest.row, record.tag);
 }
 
 /* Answers {"node", "kind", "definition"}, and with a cloud-init disk also "seed" and "seed_path".
@@ -105,11 +128,11 @@ void verb_vm_draft(struct client *client, const json_t *args)
 		              "it needs every member to run this version of essaim");
 	else if (!vm_find(view, json_text(machine, "name"), &kept, NULL))
 		REFUSE(client, "essaim does not manage it: essaim help vm adopt");
+	else if (json_member(args, "snapshot") != NULL)
+		ask_snapshot_host(client, args, machine, view, &kept.row);
 	else if (vm_refuse_stranded(view, &kept.row, &why) < 0)
 		REFUSE(client, "%s", why.text);
 	else
-		ask_host(client, args, machine, first_storage(view, &kept.row, machine),
-		         !vm_is_container(&kept.row.uuid) &&
-		             (json_truth(args, "seed") || has_seed(&kept.row)));
+		ask_host(client, args, machine, view, &kept.row, NULL);
 	json_decref(machine);
 }

@@ -8,6 +8,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/storage/disk_kept.h"
+#include "actions/storage/drivers/driver.h"
 #include "actions/storage/volume_names.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -51,7 +52,7 @@ static bool take_stored(struct client *c, const char *title, bool any_file, json
 		if (strcmp(row.name, storage) != 0 || title[length] != '/')
 			continue;
 		json_t *found = NULL;
-		if (any_file && storage_has_path(row.type))
+		if (any_file && storage_has(&row, CAPABILITY_FILES))
 			found = json_pack("s+", row.path, title + length);
 		else if (storage_volume_path(&row, title + length + 1, path, sizeof path) &&
 		         path[0] == '/')
@@ -125,8 +126,7 @@ static bool is_replicated(const struct gossip *g, const char *path)
 {
 	struct storage_row row;
 	for (uint32_t cursor = 0; storages_next(g, &cursor, &row);) {
-		if ((row.type == STORAGE_DRBD || row.type == STORAGE_DRBD_LVM) &&
-		    disk_lies_on(&row, path))
+		if (storage_is_replicated(&row) && disk_lies_on(&row, path))
 			return true;
 	}
 	return false;
@@ -334,7 +334,8 @@ static node_id default_host(const struct body *body, const char *disk)
 	node_id self = node_key_id(&body->keys.public_key);
 	struct storage_row row;
 	for (uint32_t cursor = 0; storages_next(body->gossip, &cursor, &row);) {
-		if (row.type == STORAGE_DRBD && disk_lies_on(&row, disk) && !storage_on(&row, self))
+		if (storage_has(&row, CAPABILITY_REPLICATED_VOLUMES) && disk_lies_on(&row, disk) &&
+		    !storage_on(&row, self))
 			return row.nodes[0];
 	}
 	return self;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/drivers/driver.h"
 #include "node/requests/drbd_holders.h"
 #include "proto/records/registry.h"
 #include "proto/text/text.h"
@@ -190,7 +191,7 @@ static void see_below(struct storages *s, const struct storage_row *row, node_id
 {
 	struct storage_row below;
 	for (uint32_t cursor = 0; storages_next(s->gossip, &cursor, &below);) {
-		if (below.type == STORAGE_DRBD || strcmp(below.name, row->source) != 0)
+		if (storage_has(&below, CAPABILITY_REPLICATED_VOLUMES) || strcmp(below.name, row->source) != 0)
 			continue;
 		below.node_count = row->node_count;
 		memcpy(below.nodes, row->nodes, sizeof below.nodes);
@@ -201,7 +202,7 @@ static void see_below(struct storages *s, const struct storage_row *row, node_id
 void storages_see(struct storages *s, const struct storage_row *row, node_id only, storages_told *told,
                   void *context)
 {
-	if (row->type == STORAGE_DRBD) {
+	if (storage_has(row, CAPABILITY_REPLICATED_VOLUMES)) {
 		see_below(s, row, only, told, context);
 		return;
 	}
@@ -209,16 +210,16 @@ void storages_see(struct storages *s, const struct storage_row *row, node_id onl
 	struct drbd_holders holders = {.count = 0};
 	struct lvm_volume pool;
 	struct storage_seen seen;
-	if (row->type == STORAGE_DRBD_LVM)
+	if (storage_has(row, CAPABILITY_REPLICATED_GROUP))
 		drbd_holders_gather(&holders, s->gossip, &s->now, row->source);
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct storages_node *n = &s->nodes[i];
 		struct storage_evidence e = {.lvm = n->told ? &n->lvm : NULL, .dir = dir_of(n, row->name)};
 		if (!storage_on(row, n->id) || (only != 0 && n->id != only))
 			continue;
-		if (row->type == STORAGE_LVM_THIN)
+		if (storage_has(row, CAPABILITY_THIN))
 			find_pool(s, row, n, &e, &pool);
-		if (row->type == STORAGE_DRBD_LVM)
+		if (storage_has(row, CAPABILITY_REPLICATED_GROUP))
 			find_resource(&holders, s, n, &e);
 		storage_see(row, &e, reference, &seen);
 		told(context, n, &seen);

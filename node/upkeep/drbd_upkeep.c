@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/coupling/coupling.h"
+#include "actions/drbd/drbd_takeover.h"
 #include "actions/vm/replicas/replica_users.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "node/body_clock.h"
@@ -21,6 +22,7 @@
 #define ROUND_MS 1000
 #define SLICE_MS 50
 #define SLICE 8       /* resources in one turn of the event loop */
+#define WATCH_RACES 2 /* failures that an old report of the guest or its disk explains */
 #define JOBS 8        /* at a time; operations need the hand too */
 #define ATTACH_JOBS 2 /* beside those, because a disk that hangs holds its job for good */
 
@@ -49,6 +51,8 @@ static const struct {
     [DRBD_TASK_REWIND] = {PROGRAM_DRBD, "rewind", "end its split brain"},
     [DRBD_TASK_ADJUST] = {PROGRAM_DRBD_LVM, "adjust", "apply its new disk, peer or size"},
     [DRBD_TASK_ANNOUNCE] = {PROGRAM_DRBD, "announce", "tell the other host its generation"},
+    [DRBD_TASK_WATCH_GUEST] = {PROGRAM_DRBD, "watch-guest", "control its guest for fast fail-over"},
+    [DRBD_TASK_DISCARD] = {PROGRAM_DRBD, "discard", "end the old instance of its guest"},
 };
 
 struct job {
@@ -61,8 +65,10 @@ struct tracked {
 	uint64_t operation; /* tells it from an earlier resource of that name */
 	uint64_t round;     /* in which it was last seen */
 	struct drbd_progress progress;
-	struct job job, attach_job, adjust_job;
-	uint64_t bad_sector;               /* if progress.unreadable */
+	struct job job, attach_job, adjust_job, watch_job, discard_job;
+	bool unpausable;     /* by the last `watch-guest` */
+	bool discarded;      /* The task repeats until libvirt reports the guest's end. */
+	uint64_t bad_sector; /* if progress.unreadable */
 	char failure[FACT_DETAIL_MAX + 1]; /* why it was last not brought up or connected */
 };
 
@@ -70,7 +76,7 @@ struct tracked {
 static struct {
 	struct body *body;
 	uint64_t round, rounds_with_master;
-	uint32_t cursor, jobs, attach_jobs, count;
+	uint32_t cursor, jobs, attach_jobs, watch_jobs, count;
 	struct replica_users users;
 	struct tracked list[2 * DRBD_SLOTS];
 } upkeep;
@@ -115,7 +121,25 @@ static bool may_hang(enum drbd_task task)
 
 static uint32_t *job_count(enum drbd_task task)
 {
+	if (task == DRBD_TASK_WATCH_GUEST)
+		return &upkeep.watch_jobs;
 	return may_hang(task) ? &upkeep.attach_jobs : &upkeep.jobs;
+}
+
+static struct job *job_for(struct tracked *t, enum drbd_task task)
+{
+	switch (task) {
+	case DRBD_TASK_ATTACH_DISK:
+		return &t->attach_job;
+	case DRBD_TASK_ADJUST:
+		return &t->adjust_job;
+	case DRBD_TASK_WATCH_GUEST:
+		return &t->watch_job;
+	case DRBD_TASK_DISCARD:
+		return &t->discard_job;
+	default:
+		return &t->job;
+	}
 }
 
 static void note_disk(struct tracked *t, enum drbd_task task, const struct hand_result *result)
@@ -138,6 +162,27 @@ static void note_disk(struct tracked *t, enum drbd_task task, const struct hand_
 	                          (reported || result->outcome != HAND_EXITED);
 }
 
+static bool has_key(const struct hand_result *result, const char *key)
+{
+	char value[8];
+	return result->out.size > 0 &&
+	       memo_get((const char *)result->out.data, key, value, sizeof value);
+}
+
+static void note_guest(struct tracked *t, enum drbd_task task, const struct hand_result *result)
+{
+	if (task == DRBD_TASK_BRING_UP && has_key(result, DRBD_FAST_KEY))
+		t->progress.watch_due = t->progress.timeouts_due = true;
+	if (task == DRBD_TASK_DISCARD && !t->discarded)
+		journal_say(
+		    LEVEL_warning,
+		    "DRBD resource '%s': its guest has failed over to the other host, so the "
+		    "instance on this host was discarded with its unfinished writes",
+		    t->name);
+	if (task == DRBD_TASK_DISCARD || task == DRBD_TASK_DEMOTE)
+		t->discarded = task == DRBD_TASK_DISCARD;
+}
+
 static void on_done(void *context, const struct hand_result *result)
 {
 	struct job *job = context;
@@ -148,18 +193,22 @@ static void on_done(void *context, const struct hand_result *result)
 	job->resource = NULL;
 	--*job_count(job->task);
 	note_disk(t, job->task, result);
+	if (job->task == DRBD_TASK_WATCH_GUEST && result->outcome == HAND_EXITED)
+		t->unpausable = has_key(result, DRBD_UNPAUSABLE_KEY);
 	if (tool_well(result)) {
+		note_guest(t, job->task, result);
 		drbd_task_done(&t->progress, job->task, now);
 		return;
 	}
 	reason = reason == NULL || reason[0] == '\0' ? "the helper did not finish" : reason;
 	int length = (int)strcspn(reason, "\n");
-	if (t->progress.failures[job->task] == 0)
+	if (t->progress.failures[job->task] ==
+	    (job->task == DRBD_TASK_WATCH_GUEST ? WATCH_RACES : 0))
 		journal_say(LEVEL_warning,
 		            "DRBD resource '%s': cannot %s, and will try again: %.*s", t->name,
 		            tasks[job->task].action, length, reason);
 	if (job->task == DRBD_TASK_BRING_UP || job->task == DRBD_TASK_RECONNECT ||
-	    job->task == DRBD_TASK_ADJUST)
+	    job->task == DRBD_TASK_ADJUST || job->task == DRBD_TASK_WATCH_GUEST)
 		say(t->failure, sizeof t->failure, "%.*s", length, reason);
 	drbd_task_failed(&t->progress, job->task, now);
 }
@@ -174,10 +223,21 @@ const char *drbd_upkeep_failure(const char *resource)
 		    ((down && p->failures[DRBD_TASK_BRING_UP] > 0) ||
 		     (p->standalone_since != 0 && p->failures[DRBD_TASK_RECONNECT] > 0 &&
 		      !p->unreadable) ||
-		     p->failures[DRBD_TASK_ADJUST] > 0))
+		     p->failures[DRBD_TASK_ADJUST] > 0 ||
+		     p->failures[DRBD_TASK_WATCH_GUEST] > WATCH_RACES))
 			return t->failure;
 	}
 	return NULL;
+}
+
+static void add_guest(const struct drbd_situation *s, enum drbd_task task, struct command_line *out)
+{
+	bool cut_off = drbd_is_cut_off(&s->local) || !s->local.up;
+	if (s->fast_guest[0] == '\0')
+		return;
+	command_word(out, "%s", s->fast_guest);
+	if (task == DRBD_TASK_WATCH_GUEST && (cut_off || s->machine_runs))
+		command_word(out, cut_off ? "cut-off" : "running");
 }
 
 static bool build(const struct engine_view *view, const struct drbd_situation *s,
@@ -197,10 +257,16 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 		command_word(out, "cautious");
 	if (task == DRBD_TASK_FORGET_FAILURE && !drbd_is_proven_current(&s->local))
 		command_word(out, "ahead");
+	if (task == DRBD_TASK_WATCH_GUEST || task == DRBD_TASK_DISCARD)
+		add_guest(s, task, out);
+	if (task == DRBD_TASK_FAIL_IO && s->placed_elsewhere)
+		command_word(out, "idle");
 	if (task == DRBD_TASK_THAW && s->peer_unreadable)
 		command_word(out, "damaged");
 	if (task == DRBD_TASK_ATTACH_DISK && drbd_needs_peer_data(s))
 		command_word(out, "%llx", (unsigned long long)s->peer_bitmap_generation);
+	else if (task == DRBD_TASK_ATTACH_DISK && s->migrating && !s->placed_elsewhere)
+		command_word(out, "own-guest");
 	return true;
 }
 
@@ -237,7 +303,8 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	if (t == NULL)
 		return;
 	t->round = upkeep.round;
-	if (t->job.resource != NULL)
+	bool busy = t->job.resource != NULL || t->discard_job.resource != NULL;
+	if (busy && t->progress.watched == 0)
 		return;
 	struct drbd_situation s = replica_situation(view, &upkeep.users, row);
 	s.now = body_clock_monotonic();
@@ -249,11 +316,15 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	const struct drbd_resource *seen = drbd_watch_resource(watch, row->name);
 	s.flow = drbd_flow_of(seen);
 	enum drbd_task task = drbd_next_task(&s, &t->progress);
+	if (busy && task != DRBD_TASK_WATCH_GUEST && task != DRBD_TASK_DISCARD)
+		return; /* A fast guest's pause must not wait for a helper that hangs. */
 	const struct drbd_trouble trouble = {
 	    .stalled = t->progress.stall.stalled,
 	    .unreadable = t->progress.unreadable,
 	    .sector = t->progress.unreadable ? t->bad_sector : 0,
 	    .write_failed = seen != NULL && seen->trouble.write_failed,
+	    .unpausable =
+		t->unpausable && t->progress.failures[DRBD_TASK_WATCH_GUEST] > WATCH_RACES,
 	};
 	if (seen != NULL)
 		drbd_watch_set_trouble(watch, row->name, &trouble);
@@ -262,9 +333,7 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 		drbd_task_failed(&t->progress, task, s.now); /* unless the row changes */
 		return;
 	}
-	struct job *job = task == DRBD_TASK_ATTACH_DISK ? &t->attach_job
-	                  : task == DRBD_TASK_ADJUST    ? &t->adjust_job
-	                                                : &t->job;
+	struct job *job = job_for(t, task);
 	if (task == DRBD_TASK_NONE || *job_count(task) == (may_hang(task) ? ATTACH_JOBS : JOBS) ||
 	    !build(view, &s, task, &command) ||
 	    !drbd_upkeep_run(upkeep.body, &command, on_done, job))
@@ -297,7 +366,8 @@ static void untrack_if_gone(const struct engine_view *view, node_id self, struct
 {
 	struct drbd_row row;
 	if (t->name[0] == '\0' || t->job.resource != NULL || t->attach_job.resource != NULL ||
-	    t->adjust_job.resource != NULL || t->round == upkeep.round)
+	    t->adjust_job.resource != NULL || t->watch_job.resource != NULL ||
+	    t->discard_job.resource != NULL || t->round == upkeep.round)
 		return;
 	bool recorded = drbd_find(view, t->name, &row, NULL);
 	bool managed = recorded && drbd_side_of(view, &row, self) >= 0;

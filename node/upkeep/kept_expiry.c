@@ -9,28 +9,47 @@
 #include "node/upkeep/vm_ask.h"
 
 #define LOOK_EVERY_MS 3000
+#define FIRST_RETRY (10 * SECOND)
 #define RETRY_AFTER (3600 * SECOND) /* each failed attempt is an entry of the audit log */
 #define ATTEMPTS_MAX 256            /* within that time */
 
 static struct attempt {
 	char tag[VOLUME_TAG_MAX + 1];
 	instant until;
+	duration pause;
 } attempts[ATTEMPTS_MAX];
 
-static bool may_attempt(const char *tag, instant now)
+/* A snapshot's remnant is due when its host has just booted, so its first pauses are shorter. */
+static bool may_attempt(const struct disk_list *kept, instant now)
 {
-	struct attempt *unused = NULL;
+	struct attempt *chosen = attempts;
 	for (struct attempt *attempt = attempts; attempt < attempts + ATTEMPTS_MAX; attempt++) {
-		if (attempt->until <= now)
-			unused = attempt;
-		else if (strcmp(attempt->tag, tag) == 0)
-			return false;
+		if (strcmp(chosen->tag, kept->tag) != 0 &&
+		    (strcmp(attempt->tag, kept->tag) == 0 || attempt->until < chosen->until))
+			chosen = attempt;
 	}
-	if (unused == NULL)
+	if (chosen->until > now)
 		return false;
-	say(unused->tag, sizeof unused->tag, "%s", tag);
-	unused->until = now + RETRY_AFTER;
+	duration pause = strcmp(chosen->tag, kept->tag) == 0 ? 2 * chosen->pause : FIRST_RETRY;
+	say(chosen->tag, sizeof chosen->tag, "%s", kept->tag);
+	chosen->pause = is_snapshot(kept) && pause < RETRY_AFTER ? pause : RETRY_AFTER;
+	chosen->until = now + chosen->pause;
 	return true;
+}
+
+static void request_deletion(struct body *body, const struct disk_list *kept)
+{
+	const duration patience = LOOK_EVERY_MS * MILLISECOND;
+	struct arguments arguments = {0};
+	if (is_snapshot(kept)) {
+		arguments_add(&arguments, "name", kept->owner);
+		arguments_add(&arguments, "snapshot", kept->tag);
+		vm_ask_operation(body, "vm", "remove-snapshot", &arguments, patience);
+		return;
+	}
+	arguments_add(&arguments, "volume", kept->tag);
+	arguments_add(&arguments, "expired", "yes");
+	vm_ask_operation(body, "volume", "confirm", &arguments, patience);
 }
 
 static uint32_t look(void *context)
@@ -44,14 +63,11 @@ static uint32_t look(void *context)
 	if (!status.self_master)
 		return LOOK_EVERY_MS;
 	const struct engine_view *view = engine_body_view(body->engine, &now);
-	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
+	for (kept.tag[0] = '\0'; kept_next_in_order(view, NULL, &kept);) {
 		if (kept_has_expired(view, &kept, kept_lifetime(view), now.wall) &&
-		    kept_can_expire(view, &kept) && may_attempt(kept.tag, now.boot)) {
-			struct arguments arguments = {0};
-			arguments_add(&arguments, "volume", kept.tag);
-			arguments_add(&arguments, "expired", "yes");
-			vm_ask_operation(body, "volume", "confirm", &arguments,
-			                 LOOK_EVERY_MS * MILLISECOND);
+		    (is_snapshot(&kept) || kept_can_expire(view, &kept)) &&
+		    may_attempt(&kept, now.boot)) {
+			request_deletion(body, &kept);
 			break;
 		}
 	}

@@ -86,7 +86,8 @@ bool state_volumes_call(const struct engine_view *view, const struct drbd_situat
                         bool attach, struct command_line *out)
 {
 	const struct drbd_row *volume = situation->row;
-	bool writable = situation->local.primary && !situation->local.suspended;
+	bool writable = situation->local.primary && !situation->local.suspended &&
+	                drbd_reaches_data(&situation->local);
 	struct vm_uuid owner;
 	if (!replica_state_owner(volume, &owner))
 		return false;

@@ -146,8 +146,9 @@ static bool may_start(struct client *c, struct alone *a, const char *name, const
 	} else if (gossip_known_as(a->body->gossip, a->row.node) != node_key_id(&a->body->keys.public_key)) {
 		client_refuse(c, 1, "essaim vm show NAME", what, "it is placed on '%s': run the command on that node",
 		              gossip_name(a->body->gossip, a->row.node));
-	} else if (vm_armed(&a->row)) {
-		client_refuse(c, 1, "essaim master show", what, "it is an HA machine and cannot run without the master's permit");
+	} else if (vm_fails_over(&a->row)) {
+		client_refuse(c, 1, "essaim master show", what, "it is an HA machine and cannot %s without the master's permit",
+		              a->row.fast_armed ? "start" : "run");
 	} else if (status.master_known) {
 		client_refuse(c, 1, hint, what, "the cluster has a master");
 	} else if (a->body->vm_alone != NULL) {

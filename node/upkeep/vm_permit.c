@@ -16,6 +16,7 @@
 #include "node/journal.h"
 #include "actions/programs.h"
 #include "actions/vm/migration/migration.h"
+#include "actions/vm/vm_rows.h"
 #include "proto/records/vm.h"
 #include "node/upkeep/vm_guard.h"
 
@@ -59,7 +60,7 @@ static bool write_notes(struct vm_notes *n, const char *path)
 	for (uint32_t cursor = 0; next_row(n, &cursor, &row);) {
 		vm_uuid_text(&row.uuid, uuid);
 		fprintf(out, "%s %s %s%s\n", uuid, row.name, gossip_name(n->body->gossip, row.node),
-		        vm_armed(&row) ? VM_NOTE_ARMED : "");
+		        vm_fails_over(&row) ? VM_NOTE_ARMED : "");
 	}
 	bool good = !ferror(out);
 	return fclose(out) == 0 && good;
@@ -190,6 +191,11 @@ static void judge(struct client *c, const struct vm_row *row, const char *uuid)
 	struct now now;
 	body_clock_read(&now);
 	c->kept = json_string(row->name);
+	if (row->is_template) {
+		say(why, sizeof why, VM_IS_TEMPLATE, SHELL_WORD(row->name));
+		refuse(c, why);
+		return;
+	}
 	const struct ha *ha = vm_guard_ha(b->vm_guard);
 	switch (take_arrival(b, &now, &row->uuid) ? ha_judge_arrival(ha, &now, row, &unguarded) : ha_judge_start(ha, &now, row, ordered, &unguarded)) {
 	case HA_START_ALLOWED:

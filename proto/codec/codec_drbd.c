@@ -15,6 +15,8 @@ static Essaim__Registry__DrbdCopy put_copy(const struct drbd_copy *in)
 	wire.node = in->node;
 	wire.outdated = in->outdated;
 	wire.missing = in->missing;
+	wire.takeover = in->outdated != 0 ? in->takeover : DRBD_TAKEOVER_NONE;
+	wire.takeover_mark = wire.takeover == DRBD_TAKEOVER_PENDING ? in->takeover_mark : 0;
 	PUT(address);
 	PUT(backing);
 	PUT(pool);
@@ -27,6 +29,10 @@ static bool take_copy(const Essaim__Registry__DrbdCopy *wire, struct drbd_copy *
 	out->node = wire->node;
 	out->outdated = wire->outdated;
 	out->missing = wire->missing != 0;
+	if (wire->takeover > (wire->outdated != 0 ? DRBD_TAKEOVER_DONE : DRBD_TAKEOVER_NONE))
+		return false;
+	out->takeover = (enum drbd_takeover)wire->takeover;
+	out->takeover_mark = wire->takeover == DRBD_TAKEOVER_PENDING ? wire->takeover_mark : 0;
 	return TAKE(address) && TAKE(backing) && TAKE(pool) && TAKE(tag);
 }
 

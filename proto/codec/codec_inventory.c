@@ -366,6 +366,7 @@ static Essaim__Inventory__DrbdResource *put_resource(struct arena *scratch,
 	w->incomplete = in->incomplete;
 	w->stalled = in->trouble.stalled;
 	w->write_failed = in->trouble.write_failed;
+	w->unpausable = in->trouble.unpausable;
 	w->unreadable = in->trouble.unreadable;
 	w->unreadable_sector = in->trouble.sector;
 	w->volumes = list_new(scratch, in->volume_count);
@@ -386,6 +387,7 @@ static bool take_resource(const Essaim__Inventory__DrbdResource *in, struct drbd
 	out->incomplete = in->incomplete;
 	out->trouble.stalled = in->stalled;
 	out->trouble.write_failed = in->write_failed;
+	out->trouble.unpausable = in->unpausable;
 	out->trouble.unreadable = in->unreadable;
 	out->trouble.sector = in->unreadable_sector;
 	out->volume_count = (uint32_t)in->n_volumes;

@@ -168,6 +168,9 @@ size_t vm_row_encode(const struct vm_row *in, uint8_t *out, size_t capacity)
 	wire.order = in->order;
 	wire.restart = in->restart;
 	wire.armed = in->armed;
+	wire.fast = in->fast;
+	wire.is_template = in->is_template;
+	wire.fast_armed = in->fast_armed;
 	wire.tags = put_line(in->tags, VM_TAGS_MAX);
 	wire.home = in->home;
 	wire.wanted = in->wanted;
@@ -196,6 +199,9 @@ bool vm_row_decode(struct bytes in, struct arena *arena, struct vm_row *out)
 	out->order = wire->order;
 	out->restart = wire->restart != 0;
 	out->armed = wire->armed;
+	out->fast = wire->fast != 0;
+	out->is_template = wire->is_template != 0;
+	out->fast_armed = wire->fast_armed != 0;
 	out->autostart = wire->autostart != 0;
 	out->operation = wire->operation;
 	out->home = wire->home;

@@ -43,6 +43,13 @@ enum drbd_phase {
 	DRBD_REMOVING = 3,
 };
 
+/* Stored: never renumber. See actions/drbd/drbd_takeover.h. */
+enum drbd_takeover {
+	DRBD_TAKEOVER_NONE = 0,
+	DRBD_TAKEOVER_PENDING = 1,
+	DRBD_TAKEOVER_DONE = 2,
+};
+
 struct drbd_copy {
 	node_id node;
 	char address[ADDRESS_TEXT_SIZE];   /* without port or brackets; may be "" if adopted */
@@ -53,6 +60,8 @@ struct drbd_copy {
 	uint64_t outdated;
 	/* Its host has no logical volume for it. It is outdated, and its address may be "". */
 	bool missing;
+	enum drbd_takeover takeover; /* from this copy; not stored unless it is outdated */
+	uint64_t takeover_mark;      /* the value of `outdated` that a pending takeover has set */
 };
 
 struct drbd_row {

@@ -201,6 +201,7 @@ struct drbd_trouble {
 	bool unreadable; /* This is the last good copy, and it has a bad sector. */
 	uint64_t sector; /* the first such, in units of 512 bytes */
 	bool write_failed; /* A cached write has failed. QEMU then fails all writes until it is restarted. */
+	bool unpausable;   /* Its fast guest runs outside a cgroup that can be frozen. */
 };
 
 struct drbd_resource {

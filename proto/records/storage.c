@@ -148,7 +148,7 @@ bool storage_on(const struct storage_row *row, node_id node)
 
 bool storage_marked(const struct storage_row *row)
 {
-	return row->shared && (row->type == STORAGE_DIR || row->type == STORAGE_NFS);
+	return row->shared && storage_has_path(row->type);
 }
 
 /* ---- names ---- */
@@ -178,17 +178,4 @@ void storage_lock(const char *storage, char out[STORAGE_LOCK_MAX])
 size_t storage_volume_prefix(const char *storage, char out[NAME_MAX_SIZE + 2])
 {
 	return (size_t)snprintf(out, NAME_MAX_SIZE + 2, "%.63s/", storage);
-}
-
-bool storage_volume_path(const struct storage_row *row, const char *volume, char *out, size_t size)
-{
-	int used = 0;
-	out[0] = '\0';
-	if (storage_has_path(row->type))
-		used = snprintf(out, size, "%s/%s.raw", row->path, volume);
-	else if (storage_has_group(row->type))
-		used = snprintf(out, size, "/dev/%s/%s", row->group, volume);
-	else if (row->type == STORAGE_DRBD)
-		used = snprintf(out, size, STORAGE_DRBD_LINKS "/%s/%s", row->name, volume);
-	return used >= 0 && (size_t)used < size;
 }

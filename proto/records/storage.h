@@ -94,8 +94,6 @@ void storage_id_text(const struct storage_id *id, char out[STORAGE_ID_TEXT]);
 void storage_lock(const char *storage, char out[STORAGE_LOCK_MAX]);
 /* "NAME/": how the names of all rows 'v' on that storage begin (no storage's name holds a '/'). */
 size_t storage_volume_prefix(const char *storage, char out[NAME_MAX_SIZE + 2]);
-/* Where a volume's bytes are: a file or a device; "" for zfs. False: it does not fit. */
-bool storage_volume_path(const struct storage_row *row, const char *volume, char *out, size_t size);
 
 size_t storage_row_encode(const struct storage_row *in, uint8_t *out, size_t capacity);
 bool storage_row_decode(struct bytes in, struct arena *arena, struct storage_row *out);

@@ -46,6 +46,8 @@
 #define VM_WANTED_LEVEL 6 /* An older master would drop `wanted` and `former_hosts` from the rows that it writes. */
 #define VM_PLACEMENT_LEVEL 6 /* It would also drop `placement`, and ignore the rule. */
 #define VM_CONTAINER_LEVEL 6 /* An older hand would pass a container to libvirt. */
+#define VM_TEMPLATE_LEVEL 7
+#define VM_FAST_LEVEL 7      /* An older host would neither pause nor discard a guest with failover = fast. */
 #define VM_NODES_MAX 16
 #define VM_GROUP_MAX 63
 #define VM_GROUP_FORM "one word of at most 63 letters, digits and + _ . -"
@@ -127,6 +129,9 @@ struct vm_row {
 	char tags[VM_TAGS_MAX + 1]; /* "prod,web"; "": none */
 	bool restart;            /* ha = restart: if its host dies it is started elsewhere ... */
 	node_id armed;           /* ... once that host has committed that it stops it without a permit; 0: none has */
+	bool fast;               /* failover = fast: actions/vm/replicas/fast_failover.h */
+	bool fast_armed;         /* That is in effect, on either host. Then `armed` is 0. */
+	bool is_template;        /* It cannot start. */
 	enum vm_wanted wanted;
 	uint32_t former_host_count;
 	node_id former_hosts[VM_FORMER_HOSTS_MAX]; /* It was proven to be off there when it left them; the oldest first. */
@@ -170,6 +175,24 @@ bool vm_row_legal(const struct vm_row *row);
 static inline bool vm_armed(const struct vm_row *row)
 {
 	return row->restart && row->armed == row->node;
+}
+
+/* Whether it leaves a silent host without a fence or a declaration. */
+static inline bool vm_fails_over(const struct vm_row *row)
+{
+	return vm_armed(row) || row->fast_armed;
+}
+
+static inline void vm_disarm(struct vm_row *row)
+{
+	row->armed = 0;
+	row->fast_armed = false;
+}
+
+/* Also while that is being turned on or off. */
+static inline bool vm_is_fast(const struct vm_row *row)
+{
+	return row->fast || row->fast_armed;
 }
 
 uint32_t vm_pages_for(uint32_t count, uint32_t now);

@@ -29,13 +29,15 @@
 	S(35, ORDER_WAIT, "order_wait", "machines with a lower order are started first") \
 	S(36, STARTING, "starting", "it is being started") \
 	S(37, START_FAILS, "start_fails", "the attempts to start it fail, and are repeated") \
-	S(38, NO_TARGET, "no_target", "its host is dead, and no reachable host can start it") \
+	S(38, NO_TARGET, "no_target", "its host is dead or cut off, and no reachable host can start it, or none that its --nodes allow") \
 	S(39, NO_PERMIT, "no_permit", "its host has no permit from a master") \
 	S(40, NO_LIBVIRT, "no_libvirt", "libvirt does not answer on its host, so its state is unknown") \
 	S(41, HOST_STOPS, "host_stops", "its host is shutting down") \
 	S(42, COPY_IN_DOUBT, "copy_in_doubt", "a host that was lost in a seizure may have newer data: 'essaim vm start' accepts that") \
 	S(43, CANNOT_WRITE, "cannot_write", "its host cannot write to its data folder, and so can start nothing") \
-	S(44, SUSPENDED, "suspended", "its host is silent, and fail-over is suspended by ha-maintenance")
+	S(44, SUSPENDED, "suspended", "its host is silent, and fail-over is suspended by ha-maintenance") \
+	S(45, HOST_SILENT, "host_silent", "its host is silent but may still run it: DRBD is connected, or no other current copy is within reach") \
+	S(46, CUT_OFF, "cut_off", "its host has lost the other copy of a DRBD volume, so it is paused or waits for that volume until the copy is back or marked as outdated")
 /* clang-format on */
 
 enum vm_status {

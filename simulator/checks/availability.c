@@ -36,7 +36,8 @@ static bool is_up(const struct world *w, uint32_t guest)
 		if ((m->guest.received & m->guest.paused) >> guest & 1 && !m->asleep)
 			return true;
 	}
-	return host_of(w, guest) != NULL;
+	const struct machine *host = host_of(w, guest);
+	return host != NULL && !((mirrors_frozen(w, host) & w->mirrors.fast) >> guest & 1);
 }
 
 void availability_started(struct world *w, const struct machine *m, uint32_t guest)
@@ -154,7 +155,7 @@ static bool has_host(struct world *w, const struct engine_view *view, const stru
 	for (uint32_t i = 0; view->member(view->context, i, &member); i++) {
 		const struct machine *m = world_find(w, member.id);
 		if (m != NULL && m->id == member.id && member.role != ROLE_WITNESS &&
-		    ((vm_armed(row) && maintenance_id(view) == 0) || member.id == row->node) &&
+		    ((vm_fails_over(row) && maintenance_id(view) == 0) || member.id == row->node) &&
 		    m->guest.condition == HOST_SOUND && mirrors_has_copy(w, m, guest) &&
 		    m->guest.condition_since < *out_since &&
 		    !vm_replicas_outdated_on(view, vm_replicas_of(view, row), member.id))
@@ -251,8 +252,8 @@ static void check_wanted(struct world *w, const struct vm_row *row, uint32_t gue
 		world_violation(w, "guests",
 		                "'%s' is recorded as stopped, and nobody has stopped it",
 		                guest_name(guest));
-	if (vm_armed(row) != (watch->armed_at != 0))
-		watch->armed_at = vm_armed(row) ? w->now : 0;
+	if (vm_fails_over(row) != (watch->armed_at != 0))
+		watch->armed_at = vm_fails_over(row) ? w->now : 0;
 	watch->recorded = row->wanted;
 	watch->generation = w->operations.guests.generation;
 }

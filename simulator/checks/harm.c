@@ -16,6 +16,9 @@ void harm_watch(struct world *w, const struct machine *master, bool undisturbed)
 		    m->guest.condition_since == w->now || !operators_status(w, m, &status) ||
 		    status.master != master->id)
 			m->guest.served_since = w->now;
+		if (m->guest.superseded != 0 && w->now - m->guest.served_since > SERVED_WITHIN)
+			world_violation(w, "harm", "'%s' has a master, but keeps an old instance",
+			                m->name);
 	}
 }
 

@@ -77,6 +77,8 @@
 	S(GUEST_MOVED, "one was started elsewhere, its host being silent")                         \
 	S(GUEST_PROTECTED, "one that was reported as protected came back after its host had died") \
 	S(MIRROR_PROTECTED, "a protected machine on DRBD came back after its host had died")       \
+	S(FAST_FAILOVER, "a machine with fast fail-over was taken over")                           \
+	S(INSTANCE_DISCARDED, "its old instance was discarded")                                    \
 	S(RENAMED_STARTED, "a machine that had been renamed was started")                            \
 	S(ADVISED_MOVED, "a node was advised to run 'node moved'")                                 \
 	S(ADVISED_SEIZE, "restored voters were advised to seize their cluster")                    \

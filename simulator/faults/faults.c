@@ -411,6 +411,7 @@ static fault_carrier *const carriers[FAULT_COUNT] = {
 	[FAULT_FORGET] = forget,
 	[FAULT_REPLACE] = host_changes_replace,
 	[FAULT_READDRESS] = host_changes_readdress,
+	[FAULT_TAKEOVER] = guest_faults_replication,
 };
 
 void faults_due(struct world *w, uint64_t number)

@@ -95,7 +95,8 @@ struct world_settings;
 	KIND(STAYS_FULL, "stays-full")   /* a disk is full for minutes */                          \
 	KIND(FORGET, "forget")           /* forget-after is set, and members are cut off */        \
 	KIND(REPLACE, "replace")         /* a host dies, is reinstalled and takes its old place */ \
-	KIND(READDRESS, "readdress")     /* the daemon of a guest's host restarts at a new address */
+	KIND(READDRESS, "readdress")     /* the daemon of a guest's host restarts at a new address */ \
+	KIND(TAKEOVER, "takeover")       /* a guest has fast fail-over, and its replication link is cut */
 
 enum fault_kind {
 #define KIND(name, text) FAULT_##name,

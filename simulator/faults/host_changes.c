@@ -4,7 +4,9 @@
 #include "simulator/world/world.h"
 
 #define BIT(kind) FAULT_BIT(kind)
-#define OWN_KINDS (BIT(HARDWARE) | BIT(STAYS_FULL) | BIT(FORGET) | BIT(REPLACE) | BIT(READDRESS))
+#define OWN_KINDS                                                                                  \
+	(BIT(HARDWARE) | BIT(STAYS_FULL) | BIT(FORGET) | BIT(REPLACE) | BIT(READDRESS) |           \
+	 BIT(TAKEOVER))
 #define RESTORES (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP) | BIT(FLIP) | BIT(MASS_RESTORE))
 /* These faults bring an administrator of their own. */
 #define ATTENDED (BIT(CLONE) | BIT(ROLLBACK) | BIT(SEIZE))
@@ -23,6 +25,7 @@ fault_set host_changes_swarm(const struct world_settings *settings, fault_set sw
 	dice_seed(&dice, settings->seed, DICE_HOSTS);
 	fault_set drawn = choices[prng_below(&dice, 8)];
 	drawn |= prng_below(&dice, 4) == 0 ? BIT(STAYS_FULL) : 0;
+	drawn |= prng_below(&dice, 4) == 0 ? BIT(TAKEOVER) : 0;
 	fault_set kinds = settings->kinds != 0 ? settings->kinds & OWN_KINDS : OWN_KINDS;
 	if ((kinds & (kinds - 1)) != 0) /* The only kind that is allowed is always drawn. */
 		kinds &= drawn;
@@ -30,7 +33,7 @@ fault_set host_changes_swarm(const struct world_settings *settings, fault_set sw
 		kinds &= BIT(STAYS_FULL);
 	/* `node replace` needs operations, a spare key and the present release. */
 	if (!(swarm & BIT(HA)))
-		kinds &= ~BIT(REPLACE);
+		kinds &= ~(BIT(REPLACE) | BIT(TAKEOVER));
 	if (kinds & BIT(REPLACE))
 		swarm &= ~(BIT(UPGRADE) | BIT(REKEY));
 	/* Only one move is drawn in a run, and a copy of a disk keeps its address. */
@@ -63,7 +66,7 @@ void host_changes_draw(struct world *w, instant from, instant until)
 	if (faults_on(&w->faults, FAULT_FORGET))
 		faults_add(w, &(struct fault){
 				  .begin = from, .end = from, .kind = FAULT_FORGET, .strength = 1});
-	for (enum fault_kind kind = FAULT_HARDWARE; kind <= FAULT_READDRESS; kind++) {
+	for (enum fault_kind kind = FAULT_HARDWARE; kind <= FAULT_TAKEOVER; kind++) {
 		if (faults_on(&w->faults, kind) && from < until)
 			draw(w, &dice, kind, dice_between(&dice, from, until));
 	}

@@ -1,12 +1,8 @@
 #include "simulator/operations/fencing.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
+#include "actions/drbd/drbd_takeover.h"
 #include "actions/drbd/drbd_tasks.h"
-
-#define TABLE_BITS 22
-#define STATES_MAX (3U << (TABLE_BITS - 2))
+#include "simulator/operations/state_search.h"
 
 enum variant {
 	INTACT,
@@ -19,12 +15,13 @@ enum variant {
 	BOTH_RESUME,
 	NO_REWIND,
 	NO_UNUSED_NOTE,
+	ANY_MARK_WITHDRAWN,
 	VARIANTS
 };
 
-static const char *const variant_names[] = {"none",   "freeze",     "own-mark",     "mark-value",
-                                            "lock",   "bitmap",     "failure-note", "handler-lock",
-                                            "rewind", "unused-note"};
+static const char *const variant_names[] = {
+    "none",         "freeze",       "own-mark", "mark-value",  "lock",           "bitmap",
+    "failure-note", "handler-lock", "rewind",   "unused-note", "withdrawn-value"};
 
 /* Marks are renumbered after each commit, which keeps the number of states finite. */
 enum mark { NO_MARK, PRESENT_MARK, EARLIER_MARK };
@@ -43,7 +40,8 @@ struct side {
 	unsigned forked : 1;       /* It has begun a generation without a claim. */
 	unsigned never_opened : 1; /* noted during a promotion */
 	unsigned log_applied : 1;  /* A crash has marked blocks of that generation. */
-	unsigned unused : 8;
+	unsigned masters_mark : 1; /* Its mark is that of a pending takeover. */
+	unsigned unused : 7;
 };
 
 union pair {
@@ -61,7 +59,11 @@ static struct drbd_row row_of(const struct move *m)
 	return (struct drbd_row){
 	    .kind = DRBD_PER_DISK,
 	    .phase = DRBD_READY,
-	    .copies = {{.outdated = m->self->mark}, {.outdated = m->peer->mark}}};
+	    .copies = {
+		{.outdated = m->self->mark},
+		{.outdated = m->peer->mark,
+	         .takeover = m->peer->masters_mark ? DRBD_TAKEOVER_PENDING : DRBD_TAKEOVER_NONE,
+	         .takeover_mark = PRESENT_MARK}}};
 }
 
 static struct drbd_local local_of(const struct move *m)
@@ -104,6 +106,7 @@ static void commit(const struct move *m, const struct drbd_row *row)
 	if (row->copies[1].outdated == m->peer->mark)
 		return;
 	m->peer->mark = row->copies[1].outdated == 0 ? NO_MARK : PRESENT_MARK;
+	m->peer->masters_mark &= m->variant == ANY_MARK_WITHDRAWN;
 	m->self->mark_read = m->self->mark_read == NO_MARK ? NO_MARK : EARLIER_MARK;
 	m->self->mark_sent = m->self->mark_sent == NO_MARK ? NO_MARK : EARLIER_MARK;
 }
@@ -134,6 +137,24 @@ static bool commit_clear(const struct move *m)
 		return false;
 	drbd_clear_peer(&row, 0, m->variant == ANY_MARK_CLEARS ? PRESENT_MARK : m->self->mark_sent);
 	m->self->mark_sent = NO_MARK;
+	commit(m, &row);
+	return true;
+}
+
+/* takeover.c has the rest of a fast fail-over. */
+static bool begin_takeover(const struct move *m)
+{
+	struct drbd_row row = row_of(m);
+	drbd_takeover_begin(&row.copies[1], EARLIER_MARK);
+	commit(m, &row);
+	m->peer->masters_mark = true;
+	return row.copies[1].takeover_mark != 0 && m->self->mark == NO_MARK && !m->peer->overridden;
+}
+
+static bool withdraw_takeover(const struct move *m)
+{
+	struct drbd_row row = row_of(m);
+	drbd_takeover_end(&row.copies[1], false);
 	commit(m, &row);
 	return true;
 }
@@ -381,7 +402,7 @@ static bool write_alone(const struct move *m)
 	return m->self->runs && !m->self->frozen && !m->self->connected;
 }
 
-/* ---- breadth-first search ---- */
+/* ---- the search ---- */
 
 static const struct {
 	bool (*happen)(const struct move *m);
@@ -400,6 +421,8 @@ static const struct {
     {send_clear, "asks to clear"},
     {commit_clear, "clears"},
     {commit_late, "marks its peer"},
+    {begin_takeover, "is chosen for a takeover"},
+    {withdraw_takeover, "has it withdrawn"},
     {begin_promotion, "begins to promote"},
     {promote_with_hanging_disk, "is promoted while its disk hangs"},
     {rewind_generation, "drops its empty generation"},
@@ -412,27 +435,18 @@ static const struct {
     {write_alone, "writes"},
 };
 
-struct search {
-	uint32_t count;
-	uint32_t table[1U << TABLE_BITS]; /* positions in `list`, plus one */
-	struct visit {
-		union pair state;
-		uint32_t parent, step;
-	} list[STATES_MAX];
-};
-
-static void visit(struct search *search, struct visit next)
+static const char *event_name(uint32_t event)
 {
-	uint32_t at =
-	    (uint32_t)(next.state.bits * UINT64_C(0x9e3779b97f4a7c15) >> (64 - TABLE_BITS));
-	for (; search->table[at] != 0; at = (at + 1) % (1U << TABLE_BITS)) {
-		if (search->list[search->table[at] - 1].state.bits == next.state.bits)
-			return;
-	}
-	if (search->count == STATES_MAX)
-		abort();
-	search->list[search->count++] = next;
-	search->table[at] = search->count;
+	return events[event].name;
+}
+
+static bool happen(uint64_t *bits, uint32_t event, uint32_t side, uint32_t variant)
+{
+	union pair state = {.bits = *bits};
+	bool possible = events[event].happen(
+	    &(struct move){&state.sides[side], &state.sides[1 - side], variant});
+	*bits = state.bits;
+	return possible;
 }
 
 /* While the disk is slow, the handler and `resume` each start a generation: a split brain. */
@@ -449,50 +463,24 @@ static bool stays_split(union pair state, uint32_t side, enum variant variant)
 	return is_split(m.self) && decided && (m.peer->stale || !rewind_generation(&m));
 }
 
-/* Returns the position of the first violation, or 0. */
-static uint32_t explore(struct search *search, enum variant variant)
+static bool is_wrong(uint64_t bits, uint32_t side, uint32_t variant)
 {
-	const struct side healthy = {.on = true, .connected = true, .disk = DRBD_DISK_UP_TO_DATE};
-	visit(search, (struct visit){.state = {.sides = {healthy, healthy}}});
-	for (uint32_t at = 0; at < search->count; at++) {
-		for (uint32_t step = 0; step < 2 * sizeof events / sizeof events[0]; step++) {
-			union pair next = search->list[at].state;
-			const struct move move = {&next.sides[step % 2], &next.sides[1 - step % 2],
-			                          variant};
-			if ((move.self->runs && move.self->stale) || resumes_twice(move.self) ||
-			    (step < 2 && stays_split(next, step, variant)))
-				return at;
-			if (events[step / 2].happen(&move))
-				visit(search, (struct visit){next, at, step});
-		}
-	}
-	return 0;
-}
-
-static void print_path(const struct search *search, uint32_t at)
-{
-	const struct visit *last = &search->list[at];
-	if (at == 0)
-		return;
-	print_path(search, last->parent);
-	printf("%s%c %s", last->parent == 0 ? "" : ", ", "ab"[last->step % 2],
-	       events[last->step / 2].name);
+	const union pair state = {.bits = bits};
+	const struct side *s = &state.sides[side];
+	return (s->runs && s->stale) || resumes_twice(s) || stays_split(state, side, variant);
 }
 
 int fencing_explore(void)
 {
-	bool wrong = false;
-	for (enum variant variant = INTACT; variant < VARIANTS; variant++) {
-		struct search *search = calloc(1, sizeof *search);
-		if (search == NULL)
-			return 1;
-		uint32_t violation = explore(search, variant);
-		printf("{\"weakened\": \"%s\", \"states\": %u, \"violations\": %d, \"first\": \"",
-		       variant_names[variant], search->count, violation != 0);
-		print_path(search, violation);
-		puts("\"}");
-		wrong |= (violation != 0) == (variant == INTACT);
-		free(search);
-	}
-	return wrong;
+	const struct side healthy = {.on = true, .connected = true, .disk = DRBD_DISK_UP_TO_DATE};
+	return state_search(&(struct state_model){
+	    .initial = (union pair){.sides = {healthy, healthy}}.bits,
+	    .event_count = sizeof events / sizeof events[0],
+	    .variant_count = VARIANTS,
+	    .variant_names = variant_names,
+	    .part_names = {"a", "b"},
+	    .event_name = event_name,
+	    .happen = happen,
+	    .is_wrong = is_wrong,
+	});
 }

@@ -363,6 +363,17 @@ static void add_client(struct hosts *w, enum engine_ask ask, uint64_t number)
 	hosts_schedule(w, in, (struct event){.kind = EVENT_ASK, .number = w->client_count++});
 }
 
+struct client *host_request(struct host *h, const char *noun, const char *verb, duration delay)
+{
+	struct hosts *w = h->world;
+	struct client *c = &w->clients[w->client_count];
+	*c = (struct client){.request = {.id = {host_id(0), 7, w->client_count}, .ask = ASK_START, .from = host_id(h->index), .who = "root"}};
+	say(c->request.noun, sizeof(c->request.noun), "%s", noun);
+	say(c->request.verb, sizeof(c->request.verb), "%s", verb);
+	hosts_schedule(w, delay, (struct event){.kind = EVENT_ASK, .number = w->client_count++});
+	return c;
+}
+
 static void add_starter(struct hosts *w, uint32_t index)
 {
 	char text[32];
@@ -669,7 +680,7 @@ void hosts_run(const struct hosts_plan *given, struct hosts_result *out)
 	w->plan = &plan;
 	w->result = out;
 	w->master = HOSTS_MAX;
-	w->clients = calloc(plan.operations + MISHAPS_MAX + 1, sizeof(*w->clients));
+	w->clients = calloc(plan.operations + MISHAPS_MAX + HOST_REQUESTS_MAX + 1, sizeof(*w->clients));
 	dice_seed(&w->dice, plan.seed, DICE_WORLD);
 	draw_crashes(w, &plan);
 	begin(w);

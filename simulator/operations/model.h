@@ -39,6 +39,10 @@ extern const struct hosts_model *const hosts_models[]; /* ends with NULL */
 void hosts_seed_row(struct hosts *w, enum registry_kind kind, struct bytes name,
                     struct bytes value);
 
+#define HOST_REQUESTS_MAX 2 /* in one run */
+/* A helper on that host asks for a verb without steps. The caller adds the arguments. */
+struct client *host_request(struct host *h, const char *noun, const char *verb, duration delay);
+
 /* These return false at the first violation. */
 bool hosts_try_once(const struct hosts_plan *plan, struct hosts_tally *tally);
 /* One more mishap of that kind, at every point of every node. */

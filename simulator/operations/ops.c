@@ -13,6 +13,7 @@
 #include "simulator/operations/failed_disks.h"
 #include "simulator/operations/fencing.h"
 #include "simulator/operations/model.h"
+#include "simulator/operations/takeover.h"
 
 const char ops_usage[] =
     "  essaim-sim ops [enumerate | volumes | vms | model NAME | sweep | thousand | list]... [--seeds A..B] [--weaken RULE] [--verb VERB]\n"
@@ -22,6 +23,7 @@ const char ops_usage[] =
     "      master; drawn ones of all kinds; a thousand operations and a killed master; list: the\n"
     "      rules that --weaken can switch off\n"
     "  essaim-sim ops failed-disks\n"
+    "  essaim-sim ops takeover\n"
     "      both disks of a DRBD pair fail and return in every order: the guest goes on\n"
     "  essaim-sim ops fencing\n"
     "      every order of link cuts, crashes and late commits on a DRBD pair: no machine starts on a stale copy\n";
@@ -153,6 +155,8 @@ int verb_ops(int argc, char **argv)
 			asked.model = argv[++i];
 		else if (!strcmp(argv[i], "fencing") && argc == 3)
 			return fencing_explore();
+		else if (!strcmp(argv[i], "takeover") && argc == 3)
+			return takeover_explore();
 		else if (!strcmp(argv[i], "failed-disks") && argc == 3)
 			return failed_disks_explore();
 		else if (!strcmp(argv[i], "list"))

@@ -105,6 +105,8 @@ static bool is_secure(const struct stage *s, uint32_t guest)
 	const struct machine *host = outcome_host(s, guest);
 	if (is_frozen(s, guest) || !is_ha(s, guest))
 		return !is_frozen(s, guest);
+	if (host != NULL && (s->world->mirrors.fast & ~host->guest.listed) >> guest & 1)
+		return true;
 	return host != NULL && host->guest.guard.armed &&
 	       host->guest.permitted_at > s->world->now - CALM_WHEN_WELL / 2;
 }

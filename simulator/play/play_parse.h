@@ -43,6 +43,7 @@
  *                                    but not twice within five seconds
  *     off a killed                   its QEMU is killed instead
  *     ha a restart|no                somebody at a says whether it is started elsewhere if its host dies
+ *     ha a fast|normal               or sets its kind of fail-over
  *     dead a b                       somebody at a declares b dead, so that its virtual machine may be placed elsewhere
  *     shutdown a                     a's orderly shutdown stops its virtual machines
  *     broken a                       virtual machines fail to start on a

@@ -288,9 +288,10 @@ int step_ha(struct stage *s)
 	if (stage_running(s, 1, &m))
 		return -1;
 	uint32_t position;
-	if (choice_parse("restart|no", play_word(s->line, 2), &position, NULL) != 0)
-		return play_fail(s->text, s->line, s->error, "expected restart or no");
-	guest_set_ha(s->world, m, position ? "no" : "restart");
+	if (choice_parse("restart|no|fast|normal", play_word(s->line, 2), &position, NULL) != 0)
+		return play_fail(s->text, s->line, s->error, "expected restart, no, fast or normal");
+	static const char *const values[] = {"restart", "no", "fast", "normal"};
+	guest_order(s->world, m, 0, &(struct guest_order){"set", position < 2 ? "ha" : "failover", values[position], NULL});
 	return 0;
 }
 

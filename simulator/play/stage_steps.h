@@ -17,7 +17,7 @@
 	STEP(witness, 2, PLAY_WORDS_MAX, BEFORE)		\
 	STEP(room, 3, PLAY_WORDS_MAX, BEFORE)			\
 	STEP(drbd, 4, 5, BEFORE)				\
-	STEP(machine, 3, 10, BEFORE)				\
+	STEP(machine, 3, PLAY_WORDS_MAX, BEFORE)				\
 	STEP(form, 1, PLAY_WORDS_MAX, TIME)			\
 	STEP(settle, 1, 1, TIME)				\
 	STEP(others, 2, 2, BEFORE)				\

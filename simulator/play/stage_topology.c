@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/text/text.h"
+#include "proto/text/value.h"
 #include "simulator/play/stage_steps.h"
 
 #define VOTER_CHANGE SECOND /* is enough for one member to learn the ledger and vote */
@@ -102,10 +103,14 @@ int step_replication(struct stage *s)
 {
 	struct mirror *pair = find_pair(&s->world->mirrors, play_word(s->line, 1));
 	uint32_t choice = 0;
-	if (pair == NULL || choice_parse("heal|cut", play_word(s->line, 2), &choice, NULL) != 0)
+	if (pair == NULL ||
+	    choice_parse("heal|cut|direct", play_word(s->line, 2), &choice, NULL) != 0)
 		return play_fail(s->text, s->line, s->error,
-		                 "expected the name of a DRBD pair, then cut or heal");
-	pair->link_cut = choice == 1;
+		                 "expected the name of a DRBD pair, then cut, heal or direct");
+	if (choice == 2)
+		pair->direct = true;
+	else
+		pair->link_cut = choice == 1;
 	return 0;
 }
 
@@ -135,10 +140,17 @@ static int read_machine_option(struct stage *s, uint32_t word, uint32_t guest, u
 	if (strcmp(key, "apart") == 0 && value[0] != '\0' &&
 	    vm_group_parse(value, s->guests.apart[guest]))
 		return 0;
+	uint64_t disks = 0;
+	if (strcmp(key, "disks") == 0 && decimal_parse(value, MIRROR_DISKS_MAX, &disks) &&
+	    disks > 0) {
+		s->mirrors.more_disks[guest] = (uint32_t)disks - 1;
+		return 0;
+	}
 	if (strcmp(key, "drbd") != 0)
 		return play_fail(
 		    s->text, s->line, s->error,
-		    "expected machine NAME HOST [drbd PAIR] [no-ha] [nodes A,B] [apart GROUP]");
+		    "expected machine NAME HOST [drbd PAIR] [no-ha] [nodes A,B] [apart GROUP] "
+		    "[fast] [disks 1..5]");
 	struct mirror *pair = find_pair(&s->mirrors, value);
 	if (pair == NULL || (pair->hosts[0] != host && pair->hosts[1] != host))
 		return play_fail(s->text, s->line, s->error, "'%s' has no DRBD pair '%s'",
@@ -152,9 +164,18 @@ static int read_machine_options(struct stage *s, uint32_t guest, uint32_t host)
 	for (uint32_t word = 3; word < s->line->count; word++) {
 		if (strcmp(s->line->words[word], "no-ha") == 0)
 			s->guests.pinned |= 1U << guest;
+		else if (strcmp(s->line->words[word], "fast") == 0)
+			s->mirrors.fast |= 1U << guest;
 		else if (read_machine_option(s, word++, guest, host) != 0)
 			return -1;
 	}
+	uint32_t fenced = 0;
+	for (uint32_t i = 0; i < s->mirrors.count; i++)
+		fenced |= s->mirrors.list[i].classic ? 0 : s->mirrors.list[i].guests;
+	if (s->mirrors.fast & (s->guests.pinned | ~fenced))
+		return play_fail(s->text, s->line, s->error,
+		                 "'fast' needs HA, and a DRBD pair that is not classic");
+	s->guests.describes = s->mirrors.fast != 0; /* The master needs the hosts' reports. */
 	return 0;
 }
 

@@ -67,6 +67,23 @@ static void add_replication_links(struct scenarios *all, const struct topology *
 	}
 }
 
+/* A machine with fast fail-over depends on its replication link instead. */
+static void add_cluster_networks(struct scenarios *all, const struct topology *t)
+{
+	uint64_t listed = 0;
+	for (const struct topology_machine *m = t->machines; m < t->machines + t->machine_count;
+	     m++) {
+		if (!m->fast || listed & m->host)
+			continue;
+		listed |= m->host;
+		const char *host = topology_first(t, m->host);
+		struct failure *f = add(all, FAILURE_LINK, m->host, 0);
+		say(f->name, sizeof f->name, "node %s cut off except for DRBD", host);
+		say(f->step, sizeof f->step, "replication %s direct\nisolate %s",
+		    t->pairs[m->pair].name, host);
+	}
+}
+
 static void list_failures(struct scenarios *all, const struct topology *t)
 {
 	const struct cast *c = &t->cast;
@@ -95,6 +112,7 @@ static void list_failures(struct scenarios *all, const struct topology *t)
 		add_each(all, FAILURE_LINK, nodes, count,
 		         (struct wording){"node", "cut off", "isolate", "", false});
 	add_replication_links(all, t);
+	add_cluster_networks(all, t);
 	for (enum failure_kind kind = FAILURE_LINK; kind <= FAILURE_ONE_WAY; kind++) {
 		add_links(all, kind, rooms, room_count, 3);
 		add_links(all, kind, nodes, count, 2);

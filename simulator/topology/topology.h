@@ -58,7 +58,7 @@ struct topology_machine {
 	char name[VM_NAME_MAX + 1];
 	uint64_t host;
 	int pair; /* -1: shared storage */
-	bool ha;
+	bool ha, fast;
 	uint64_t nodes; /* its rule; 0: any */
 	char apart[VM_GROUP_MAX + 1];
 };

@@ -28,7 +28,7 @@ static const struct {
     [IN_ROOM] = {"[room NAME]", "nodes and witness", 1, PASS_NODES},
     [IN_LINK] = {"[link ROOM ROOM]", "delay and loss", 2, PASS_REST},
     [IN_DRBD] = {"[drbd NAME]", "nodes and type", 1, PASS_PAIRS},
-    [IN_MACHINE] = {"[machine NAME]", "host, ha, drbd, nodes and apart", 1, PASS_REST},
+    [IN_MACHINE] = {"[machine NAME]", "host, ha, failover, drbd, nodes and apart", 1, PASS_REST},
     [IN_SETTINGS] = {"[settings]", "", 0, PASS_REST},
     [IN_EXPECT] = {"[expect]", "survives", 0, PASS_REST},
 };
@@ -160,6 +160,14 @@ static int read_ha(struct reader *r, const char *value)
 	return error_set(&r->why, -1, "expected restart or no");
 }
 
+static int read_failover(struct reader *r, const char *value)
+{
+	bool fast = r->t->machines[r->item].fast = strcasecmp(value, "fast") == 0;
+	if (fast || strcasecmp(value, "normal") == 0)
+		return 0;
+	return error_set(&r->why, -1, "expected fast or normal");
+}
+
 static int read_allowed(struct reader *r, const char *value)
 {
 	uint64_t *nodes = &r->t->machines[r->item].nodes;
@@ -274,6 +282,7 @@ static const struct key {
     {IN_DRBD, "type", PASS_PAIRS, false, read_type},
     {IN_MACHINE, "host|node", PASS_REST, false, read_host},
     {IN_MACHINE, "ha", PASS_REST, false, read_ha},
+    {IN_MACHINE, "failover|fail-over", PASS_REST, false, read_failover},
     {IN_MACHINE, "drbd", PASS_REST, false, read_disk},
     {IN_MACHINE, "nodes", PASS_REST, true, read_allowed},
     {IN_MACHINE, "apart", PASS_REST, false, read_apart},
@@ -364,6 +373,9 @@ static const char *machine_problem(const struct topology *t, const struct topolo
 		return "the machine needs 'host = NODE'";
 	if (machine->nodes != 0 && !(machine->nodes & machine->host))
 		return "the machine's host is not among its 'nodes'";
+	if (machine->fast && (!machine->ha || machine->pair < 0 || t->pairs[machine->pair].classic))
+		return "'failover = fast' needs 'ha = restart', and a DRBD pair that is not "
+		       "classic";
 	if (machine->pair < 0)
 		return NULL;
 	if (!(t->pairs[machine->pair].hosts & machine->host))

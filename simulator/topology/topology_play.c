@@ -32,6 +32,8 @@ static void write_declarations(const struct topology *t, FILE *out)
 			        topology_first(t, left));
 		if (machine->apart[0] != '\0')
 			fprintf(out, " apart %s", machine->apart);
+		if (machine->fast)
+			fputs(" fast", out);
 		fputs(machine->ha ? "\n" : " no-ha\n", out);
 	}
 }

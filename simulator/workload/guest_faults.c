@@ -13,9 +13,22 @@ void guest_faults_prepare(struct world *w)
 	all->describes = true;
 	for (uint32_t i = 1; i <= 2 && i < w->count; i++)
 		guest_add(w, w->count - i);
-	if (seed % 3 == 0 && all->more == 2 && guest_add(w, 1))
-		w->mirrors.list[w->mirrors.count++] =
-		    (struct mirror){.name = "mirror", .hosts = {1, 0}, .guests = 1U << all->more};
+	bool fast = faults_on(&w->faults, FAULT_TAKEOVER);
+	if ((seed % 3 != 0 && !fast) || all->more != 2 || !guest_add(w, 1))
+		return;
+	w->mirrors.list[w->mirrors.count++] = (struct mirror){.name = "mirror",
+	                                                      .hosts = {1, 0},
+	                                                      .guests = 1U << all->more,
+	                                                      .direct = fast && seed % 7 < 3};
+	if (fast) {
+		w->mirrors.fast = 1U << all->more;
+		w->mirrors.more_disks[all->more] = (uint32_t)(seed % MIRROR_DISKS_MAX);
+	}
+}
+
+void guest_faults_replication(struct world *w, struct fault *f, bool begins)
+{
+	w->mirrors.list[0].link_cut = begins;
 }
 
 static struct machine *host_of(struct world *w, uint32_t guest)
@@ -108,6 +121,9 @@ void guest_faults_command(struct world *w, const struct fault *f)
 	if (guest_count(w) == 0)
 		return;
 	uint32_t guest = (uint32_t)(f->group % guest_count(w));
+	if (w->mirrors.fast >> guest & 1 && strcmp(order.verb, "set") == 0 && f->group >> 40 & 1)
+		order = (struct guest_order){"set", "failover",
+		                             f->group >> 41 & 1 ? "fast" : "normal", NULL};
 	if (strcmp(order.verb, "rename") == 0 || strcmp(order.verb, "undefine") == 0)
 		guest = stopped_guest_or(w, guest); /* Both are refused for one that runs. */
 	w->operations.guests.watches[guest].commanded_at = w->now;

@@ -14,6 +14,8 @@ struct world;
 void guest_faults_prepare(struct world *w);
 /* FAULT_DEATH */
 void guest_faults_death(struct world *w, struct fault *f, bool begins);
+/* FAULT_TAKEOVER */
+void guest_faults_replication(struct world *w, struct fault *f, bool begins);
 /* FAULT_COMMAND */
 void guest_faults_command(struct world *w, const struct fault *f);
 

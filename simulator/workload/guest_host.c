@@ -57,7 +57,7 @@ uint32_t guest_of(const struct vm_uuid *uuid)
 void guest_crashed(struct machine *m)
 {
 	struct guest *g = &m->guest;
-	g->runs = g->listed = g->paused = g->failed = g->sent = g->received = 0;
+	g->runs = g->listed = g->paused = g->failed = g->sent = g->received = g->superseded = 0;
 	g->shuts_down = false;
 	g->guard = (struct guard){0};
 	g->boots++;
@@ -159,7 +159,7 @@ void guest_see(const struct world *w, const struct machine *m, uint32_t guest, s
 {
 	const struct guest *g = &m->guest;
 	*out = (struct vm_seen){.uuid = guest_uuid(guest), .persistent = true};
-	out->state = g->runs >> guest & 1 ? VM_RUNNING : VM_OFF;
+	out->state = (g->runs | g->superseded) >> guest & 1 ? VM_RUNNING : VM_OFF;
 	if ((g->received | (g->runs & g->paused)) >> guest & 1)
 		out->state = VM_PAUSED;
 	out->failed = out->state == VM_OFF && g->failed >> guest & 1;
@@ -178,7 +178,7 @@ static int start(struct world *w, struct machine *m, uint32_t guest)
 	uint32_t bit = 1U << guest;
 	if (!(g->defined & bit))
 		return VIRT_MISSING;
-	if (g->broken || !mirrors_promote(w, m, guest))
+	if (g->broken || g->superseded & bit || !mirrors_promote(w, m, guest))
 		return VIRT_REFUSED;
 	if (g->listed & bit && (!g->guard.armed || deadline_due(&g->guard.until, &now)))
 		return VIRT_REFUSED;
@@ -241,7 +241,7 @@ static int perform(struct world *w, struct machine *m, const char *word, uint32_
 	if (strcmp(word, "start") == 0 || (is_among(word, "proceed|resume") && g->received & bit))
 		return start(w, m, guest);
 	bool renames = is_among(word, "rename|rename" GUEST_RENAMED);
-	if (((undefines || renames) && g->runs & bit) ||
+	if (((undefines || renames) && (g->runs | g->superseded) & bit) ||
 	    (is_among(word, "reboot|reset|pause|resume") && !(g->runs & bit)))
 		return VIRT_REFUSED;
 	if (is_among(word, "stop|shutdown|yield|discard")) {

@@ -99,18 +99,10 @@ void guest_order(struct world *w, struct machine *m, uint32_t guest, const struc
 	ask(w, m, "vm", order->verb);
 }
 
-void guest_set_ha(struct world *w, struct machine *m, const char *ha)
+void guest_ask_drbd(struct world *w, struct machine *m, const char *verb, const char *resource, const char *mark)
 {
 	r = (struct engine_request){0};
-	arguments_add(&r.arguments, "name", guest_name(0));
-	arguments_add(&r.arguments, "ha", ha);
-	ask(w, m, "vm", "set");
-}
-
-void guest_ask_drbd(struct world *w, struct machine *m, const char *verb, uint32_t guest, const char *mark)
-{
-	r = (struct engine_request){0};
-	arguments_add(&r.arguments, "name", guest_name(guest));
+	arguments_add(&r.arguments, "name", resource);
 	if (mark)
 		arguments_add(&r.arguments, "mark", mark);
 	ask(w, m, "drbd", verb);
@@ -161,11 +153,12 @@ static void place(struct world *w, struct machine *m, uint32_t guest, uint64_t e
 	const struct machine *on = &w->machines[guest == 0 ? w->settings.guest - 1 : w->operations.guests.first_host[guest]];
 	struct now now = machine_now(w, m);
 	struct member_view host;
-	char uuid[VM_UUID_TEXT], disk[240] = "", definition[400];
+	char uuid[VM_UUID_TEXT], disk[240 * MIRROR_DISKS_MAX] = "", definition[160 + sizeof disk];
 	uint8_t key[REGISTRY_NAME_MAX + 1];
 	struct vm_row row = {.uuid = guest_uuid(guest), .restart = !(w->operations.guests.pinned >> guest & 1)};
 	struct command command = {.kind = COMMAND_REGISTRY, .epoch = epoch, .change_count = 1};
-	if (row.restart && view_level(coupling_view(m->engine.coupling, &now)) < VM_HA_LEVEL)
+	row.fast = w->mirrors.fast >> guest & 1;
+	if (row.restart && view_level(coupling_view(m->engine.coupling, &now)) < (row.fast ? VM_FAST_LEVEL : VM_HA_LEVEL))
 		return; /* `vm set` refuses it */
 	if (w->operations.guests.named && !gossip_key(m->core, on->id))
 		return; /* until its host has joined */
@@ -244,13 +237,14 @@ static void tell_state(struct world *w, struct machine *m, const struct now *now
 	static struct vm_page page;
 	uint8_t value[512 * GUESTS_MAX];
 	struct arena scratch = {memory, sizeof(memory), 0};
-	const uint64_t state[3] = {m->guest.defined | (uint64_t)m->guest.runs << GUESTS_MAX,
+	const uint64_t state[3] = {m->guest.defined | (uint64_t)(m->guest.runs | m->guest.superseded) << GUESTS_MAX,
 	                           m->guest.paused | (uint64_t)m->guest.failed << GUESTS_MAX,
 	                           m->guest.renamed | (uint64_t)m->guest.received << GUESTS_MAX};
 	if ((m->guest.has_told && memcmp(m->guest.told, state, sizeof(state)) == 0) || !gossip_key(m->core, m->id))
 		return; /* who does not see yet that it is a member, as after a rekey, has no facts */
+	const struct host_fact host = {.memory_mib = w->operations.guests.named ? GUESTS_MAX : HOST_MEMORY_MIB};
 	if (!m->guest.has_told && w->operations.guests.describes)
-		guest_publish(w, m, FACT_KEY_HOST, value, host_fact_encode(&(struct host_fact){.memory_mib = HOST_MEMORY_MIB}, value, sizeof(value)));
+		guest_publish(w, m, FACT_KEY_HOST, value, host_fact_encode(&host, value, sizeof(value)));
 	if (m->state != MACHINE_UP)
 		return;
 	m->guest.has_told = true;

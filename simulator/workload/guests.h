@@ -66,6 +66,7 @@ struct guest {
 	/* these outlive its daemon */
 	uint32_t defined, runs, listed; /* listed: the root process knows that they need a permit */
 	uint32_t paused, failed, renamed;
+	uint32_t superseded;            /* Libvirt still has them, frozen, after a fast fail-over. */
 	uint32_t sent, received;        /* A live migration has left from here, or waits here to be resumed. */
 	bool dead;                      /* until its FAULT_DEATH ends */
 	bool shuts_down, has_lied;
@@ -113,10 +114,8 @@ bool guest_add(struct world *w, uint32_t host);
 /* Asks through `m` for its start on that machine. */
 void guest_start(struct world *w, struct machine *m, const struct machine *on);
 void guest_order(struct world *w, struct machine *m, uint32_t guest, const struct guest_order *order);
-/* `vm set --ha`: "restart" or "no". */
-void guest_set_ha(struct world *w, struct machine *m, const char *ha);
-/* Requests a `drbd` operation on the guest's resource. `mark` may be NULL. */
-void guest_ask_drbd(struct world *w, struct machine *m, const char *verb, uint32_t guest, const char *mark);
+/* Requests a `drbd` operation on that resource. `mark` may be NULL. */
+void guest_ask_drbd(struct world *w, struct machine *m, const char *verb, const char *resource, const char *mark);
 /* Somebody at `m` types the name of a host that is off. */
 void guest_declare_dead(struct world *w, struct machine *m, const struct machine *host);
 

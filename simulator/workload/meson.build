@@ -6,6 +6,8 @@ simulator_sources += files(
   'guests.c',
   'lockers.c',
   'mirrors.c',
+  'mirrors_rows.c',
+  'mirrors_upkeep.c',
   'operations.c',
   'operators.c',
   'people.c',

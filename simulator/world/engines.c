@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "actions/drbd/drbd_call.h"
 #include "proto/codec/codec_registry.h"
 #include "simulator/checks/availability.h"
 #include "simulator/world/memory.h"
@@ -22,6 +23,7 @@
 #define SCRIPTED_WORK (25 * MILLISECOND) /* of libvirt, in plays that time a user against an operation */
 #define ODD_TOOLS_PPM 100000 /* that do not simply work */
 #define ODD_LIBVIRT_PPM 200000 /* of those, where fail-overs are to be timed: a start is five commands */
+#define CLAIM_TAKES (500 * MILLISECOND)
 #define KILL_TAKES MILLISECOND
 #define SOON MILLISECOND /* as in the daemon */
 
@@ -176,6 +178,8 @@ static void run_command(struct world *w, struct machine *m, const struct engine_
 		begin_fence(r, effect);
 	else if (command->program == PROGRAM_DISKS) /* Guests have no local disks, but an undo after a lost journal cleans up. */
 		*r = (struct running){.run = effect->run.run};
+	else if (command->program == PROGRAM_DRBD && strcmp(command->words[0], "supersede") == 0)
+		*r = (struct running){.run = effect->run.run, .supersedes = true, .guest = mirrors_guest_of(command)};
 	else if (command->program == PROGRAM_DRBD || command->program == PROGRAM_COPY)
 		*r = (struct running){.run = effect->run.run}; /* mirrors.h promotes a disk with the start itself */
 	else
@@ -188,6 +192,7 @@ static void run_command(struct world *w, struct machine *m, const struct engine_
 	r->end = tool_end(r->behaviour);
 	if (tool_has_effect(r->behaviour))
 		schedule(w, m, EVENT_WORKED, r->run, works);
+	works += r->supersedes ? CLAIM_TAKES : 0;
 	schedule(w, m, EVENT_ENDED, r->run,
 	         r->end == COMMAND_TIMED_OUT ? command->timeout : works + dice_between(&m->dice, 0, WORK_MIN));
 }
@@ -207,7 +212,9 @@ static void worked(struct world *w, struct machine *m, uint64_t run)
 	struct running *r = running_of(m, run);
 	if (!r || r->over)
 		return;
-	if (r->target)
+	if (r->supersedes)
+		r->code = mirrors_isolate(w, m, r->guest) ? DRBD_EXIT_DONE : DRBD_EXIT_REFUSED;
+	else if (r->target)
 		r->code = guest_transfer(w, m, r->guest, r->target);
 	else if (r->word[0])
 		r->code = guest_command(w, m, r->word, r->guest, r->out, sizeof(r->out));
@@ -231,6 +238,8 @@ static void ended(struct world *w, struct machine *m, uint64_t run)
 		result.code = result.code && r->code == VIRT_DONE ? VIRT_FAILED : r->code;
 		result.out = text_bytes(result.code == VIRT_DONE ? r->out : "");
 	}
+	if (r->supersedes && (r->over || r->code != DRBD_EXIT_DONE || !mirrors_supersede(w, m, r->guest)))
+		result.code = DRBD_EXIT_REFUSED;
 	result.err = text_bytes(result.code ? "no such luck\n" : "");
 	r->run = 0;
 	coupling_ended(m->engine.coupling, run, &result);

@@ -31,6 +31,7 @@ struct running {
 	bool over; /* killed before its time */
 	char word[16]; /* libvirt's, or "": then it is a thing's */
 	uint32_t guest;
+	bool supersedes; /* essaim-drbd takes the guest's disks over */
 	node_id target; /* of a live migration */
 	char fenced[NAME_MAX_SIZE + 1]; /* the host that this command powers off, or "" */
 	int code;

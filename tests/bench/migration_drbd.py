@@ -90,4 +90,4 @@ def migration_drbd() -> None:
     figure("migration_drbd", 2, "lab", "pause in vm migrate, ms", ours, digits=0)
     figure("migration_drbd", 2, "lab", "pause in virsh migrate, ms", plain, digits=0)
     figure("migration_drbd", 2, "lab", "median pause as a multiple of virsh's",
-           [statistics.median(ours) / statistics.median(plain)], None, 1)
+           [statistics.median(ours) / statistics.median(plain)], 1.5, 1)

@@ -17,10 +17,6 @@ from report import figure
 from vm_needs import xml_file
 
 TRIALS, HELD_TRIALS, HERTZ = 20, 6, 200
-HOLDING_HELPER = """#!/bin/bash
-[ "$1" != migrate ] || set -- "${@/#resume/hold}"
-exec "$0.real" "$@"
-"""
 
 
 def pause_ms(read, migrate):
@@ -43,27 +39,19 @@ def virsh_migrate(s, node):
                         f"tcp://{s.c.network.ip(node)}")
 
 
-def hold_guests(s):
-    helper = Path(s.h[1].hand).with_name("essaim-virt")
-    helper.with_suffix(".real").hardlink_to(helper)
-    script = helper.with_suffix(".new")
-    script.write_text(HOLDING_HELPER)
-    script.chmod(0o755)
-    script.rename(helper)
-
-
 def measure(s):
     s.create(s.h.shared, hertz=HERTZ)
     path = Path(s.h.shared, "plain.raw")
     path.write_bytes(counter.image(HERTZ))
     s.h[1].virsh("create", xml_file(s.h, counter.DOMAIN.format(name="plain", path=path, more="")))
     wait_for(lambda: counter.read(path).count, "the second guest counts")
-    ours, plain = [], []
+    ours, plain, held = [], [], []
     for node in (2, 1) * (TRIALS // 2):
         ours.append(pause_ms(lambda: counter.read(s.path), lambda: s.migrate(node)))
         plain.append(pause_ms(lambda: counter.read(path), lambda: virsh_migrate(s, node)))
-    hold_guests(s)
-    held = [pause_ms(lambda: counter.read(s.path), lambda: s.migrate(node)) for node in (2, 1) * (HELD_TRIALS // 2)]
+    for node in (2, 1) * (HELD_TRIALS // 2):
+        s.place_before_resuming(3 - node)
+        held.append(pause_ms(lambda: counter.read(s.path), lambda: s.migrate(node)))
     s.h[1].virsh("destroy web; destroy plain")
     return ours, plain, held
 

@@ -41,6 +41,8 @@ from container_times import container_template, containers  # noqa: E402
 from machine_failover import machine_failover  # noqa: E402
 from migration_drbd import migration_drbd  # noqa: E402
 from migration_pause import migration  # noqa: E402
+from snapshot_times import snapshot  # noqa: E402
+from takeover import takeover, takeover_loss  # noqa: E402
 from web_interface import web_interface  # noqa: E402
 import daemon  # noqa: E402  (of tests/net)
 from facts import facts as facts_of  # noqa: E402
@@ -280,6 +282,7 @@ BENCHES["containers"] = containers
 WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
 WORD_ONLY["migration_drbd"] = migration_drbd
+WORD_ONLY |= {"takeover": takeover, "takeover_loss": takeover_loss}
 WORD_ONLY["import_container"] = import_container
 WORD_ONLY["import"] = import_speed  # It writes several GiB.
 WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
@@ -288,6 +291,7 @@ WORD_ONLY["backup_job"] = backup_job
 WORD_ONLY["backup"] = backup  # It writes 13 GiB.
 WORD_ONLY["backup_changes"] = backup_changes
 WORD_ONLY["backup_thin"] = backup_thin
+WORD_ONLY["snapshot"] = snapshot
 WORD_ONLY["idle_traffic"] = idle_traffic
 WORD_ONLY["peers_idle"] = lambda: compare_idle(pick(3, 60))
 

@@ -22,7 +22,11 @@ CASES = [
     case("vm-history", "a guest's states are listed with their contents", "vm history web",
          {"vm history": done(HISTORY | {"deleted": True, "namesakes": [UUID], "states": [
              STATE, STATE | {"id": "58", "command": "vm revert", "whole": False, "expires": False,
-                             "expires_in_ms": 0, "disks": []}]})}),
+                             "expires_in_ms": 0, "disks": []},
+             STATE | {"id": "59", "command": "vm snapshot", "snapshot": "good", "peer": "n2", "expires": False,
+                      "expires_in_ms": 0, "disks": STATE["disks"][:1]}]})}),
+    case("vm-snapshot", "a snapshot is taken under a name", "vm snapshot web good", RUNS),
+    case("vm-remove-snapshot", "a snapshot is removed by its name", "vm remove-snapshot web good", RUNS),
     case("vm-history-none", "an empty history is said in words", "vm history web", {"vm history": done(HISTORY)}),
     case("vm-revert-to", "a revert names its state", "vm revert web --to 57 --confirm web", RUNS),
     case("volume-kept-none", "an empty list is said in words", "volume kept", {"volume kept": done({"kept": []})}),

@@ -331,3 +331,46 @@ def second_faults(new_site: Any) -> None:
                  target_dies_and_the_link_breaks, link_breaks_before_the_announcement, each_copy_has_a_bad_sector,
                  several_disconnected_volumes):
         part(pair)
+
+
+@case("drbd fails the read of a bad sector that it meets before the peer's failed disk is marked", lasts=90)
+def before_the_mark(new_site: Any) -> None:
+    pair = DegradedPair(new_site)
+    pair.create("mirror/early", "4M")
+    start_guest(pair, "a")
+    stop_daemon(pair, "a")
+    break_disk(pair, "b")
+    pair.put("a", 5, "alone")
+    pair.await_state("b", disk="Diskless")
+    with pair.bad_block("a", BAD):
+        pair.sh("a", f"setsid dd if={pair.device} of=/dev/null bs={BLOCK} skip={BAD} count=1 iflag=direct "
+                     "</dev/null >/run/read 2>&1 &")
+        pair.await_state("a", disk="Diskless")
+        pair.site.start_daemon("a")
+        wait_for(lambda: "error" in pair.sh("a", "cat /run/read"), "the read fails", step=1)
+    repair_disk(pair, "b")
+    heal(pair)
+    pair.expect_block(5, "alone")
+
+
+@case("drbd attaches no disk behind a request that waits for the peer, and the doctor names that deadlock", lasts=120)
+def attachment_behind_a_request(new_site: Any) -> None:
+    pair = DegradedPair(new_site)
+    pair.create("mirror/waiting", "4M")
+    start_guest(pair, "a")
+    break_disk(pair, "a")
+    pair.put("a", 5, "remote")
+    pair.await_outdated("a")
+    peer_disk = pair.mapping("b")
+    pair.sh("a", f"drbdadm net-options --ko-count=0 {pair.name}")
+    pair.sh("b", f"dmsetup suspend {peer_disk}")
+    pair.begin_write("a", "waited")
+    wait_for(lambda: " ap:1 " in pair.sh("a", "cat /proc/drbd"), "the write is under way")
+    repair_disk(pair, "a")
+    pair.refuses("a", "attach", "its requests do not complete")
+    pair.sh("a", f"setsid drbdadm attach {pair.name} </dev/null >/dev/null 2>&1 &")
+    found(pair, "DRBD_STUCK")
+    pair.sh("b", f"dmsetup resume {peer_disk}")
+    pair.await_write("a")
+    heal(pair)
+    pair.expect_block(0, "waited")

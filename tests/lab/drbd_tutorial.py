@@ -110,6 +110,7 @@ def migrate_web(site):
     tutorial(site, "vm migrate web")
     await_writes(site["b"], "web")
     expect(counter(site["b"], "web", FOUND) == 0, "the guest did not boot again")
+    expect("vm hand-over" in site["a"].sh("essaim audit", limit=120), "it was placed during the transfer")
     await_roles(site["b"], "web", "Primary/Secondary")
     wait_for(lambda: not any("allow-two-primaries" in site[name].sh(f"drbdsetup show {resource(site[name], 'web')}")
                              for name in "ab"), "both hosts forbid two primaries", step=2)

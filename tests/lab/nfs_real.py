@@ -6,8 +6,8 @@ SERVER = "10.9.1.2:/"  # by the second network, which can be cut without a word 
 PATH = "/srv/vms"
 
 
-def serve(b):
-    b.sh("modprobe nfsd; mkfs.ext4 -q /dev/vda && mkdir -p /srv/nfs && mount -t ext4 /dev/vda /srv/nfs && "
+def serve(b, disk="/dev/vda"):
+    b.sh(f"modprobe nfsd; mkfs.ext4 -q {disk} && mkdir -p /srv/nfs && mount -t ext4 {disk} /srv/nfs && "
          "mount -t nfsd nfsd /proc/fs/nfsd && mkdir -p /var/lib/nfs/v4recovery /var/lib/nfs/rpc_pipefs && "
          "touch /var/lib/nfs/etab /var/lib/nfs/rmtab")
     export(b, "rw")

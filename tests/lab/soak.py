@@ -23,6 +23,7 @@ import packages  # noqa: E402
 from machine import Broken  # noqa: E402
 from run import BUILD  # noqa: E402
 from site_of import Failure, expect  # noqa: E402
+from snapshot_checks import check_and_remove  # noqa: E402
 from soak_checks import check_copies, is_healthy, watch_reports  # noqa: E402
 from soak_container import ContainerSite  # noqa: E402
 from soak_faults import KINDS, Step, draw_schedule, format_schedule, parse_schedule  # noqa: E402
@@ -117,6 +118,7 @@ def await_health(site: SoakSite, guest: Acknowledgements, may_differ: bool = Fal
 
 
 def run_round(site: SoakSite, guest: Acknowledgements, steps: list[Step]) -> None:
+    earlier = list(guest.writes)
     inject_and_repair(site, steps, guest.writes[-1].host)
     # DRBD marks the blocks in use if both disks fail together.
     hit = {role for step in steps if step.kind in LOSING_A_DISK for role in step.targets}
@@ -124,6 +126,7 @@ def run_round(site: SoakSite, guest: Acknowledgements, steps: list[Step]) -> Non
     check_copies(site, guest)
     await_health(site, guest)
     restore_devices(site)
+    say(f"{check_and_remove(site, earlier)} snapshots are intact")
     say(f"healed: {len(guest.writes)} writes of {len({write.boot for write in guest.writes})} boots are on both copies")
 
 
@@ -133,6 +136,7 @@ def run_schedule(site: SoakSite, guest: Acknowledgements, title: str, rounds: li
         site.create_guest()
         site.resource = site.volume()["name"]
         await_health(site, guest)
+        site.set_failover(site.failover)
         for begun, steps in enumerate(rounds, 1):
             say(f"{title}, round {begun}")
             run_round(site, guest, steps)
@@ -166,6 +170,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="the first one; default: random")
     parser.add_argument("--schedule", metavar="FILE", help="replay these steps instead (see soak_faults.py)")
     parser.add_argument("--container", action="store_true", help="the guest is a container")
+    parser.add_argument("--failover", choices=("normal", "fast"), default="normal", help="as in vm set")
     asked = parser.parse_args()
     try:
         asked.rounds = asked.schedule and parse_schedule(Path(asked.schedule).read_text())
@@ -187,6 +192,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="essaim-lab-packages-") as folder:
         os.environ.setdefault(packages.SHARED, folder)
         site = (ContainerSite if asked.container else SoakSite)(BUILD)
+        site.failover = asked.failover
         try:
             results = soak(asked, site)
         finally:

@@ -178,7 +178,7 @@ OPERATIONS = {"migrate": operation("vm migrate web --to {host}"), "extend": oper
 FAULTS: dict[str, Callable[[SoakSite, list[str], str], Fault]] = {
     "carrier": carrier, "drop": drop, "disk-fails": disk_fails, "disk-hangs": disk_hangs, "disk-fills": disk_fills,
     "bad-sector": bad_sector, "kill": kill, "reboot": reboot, "power-cut": power_cut}
-KINDS = FAULTS | OPERATIONS | {"dead": dead}
+KINDS = FAULTS | OPERATIONS | {"dead": dead, "snapshot": operation("vm snapshot web")}
 SCRIPTED = ("drop", "bad-sector", "disk-fills", "kill", "reboot")  # These need a running host.
 BOOTING = ("reboot", "power-cut", "dead")
 
@@ -229,10 +229,18 @@ def draw_round(rng: random.Random, count: int, with_boots: bool) -> list[Step]:
     return sorted(faults + operations, key=lambda step: step.start)
 
 
+def with_snapshot(rng: random.Random, steps: list[Step]) -> list[Step]:
+    """It needs both copies, so it comes first. The faults begin while it is taken, or after it."""
+    lead = rng.choice((0, 3, 20))
+    return [Step(0, 0, "snapshot", ("home",)), *(step._replace(start=step.start + lead) for step in steps)]
+
+
 def draw_schedule(seed: int) -> list[list[Step]]:
     """An emulated boot takes longer than a round, so only the last round has reboots and power cuts."""
     rng = random.Random(seed)
-    return [draw_round(rng, count, number == len(FAULTS_PER_ROUND)) for number, count in enumerate(FAULTS_PER_ROUND, 1)]
+    rounds = [draw_round(rng, count, number == len(FAULTS_PER_ROUND))
+              for number, count in enumerate(FAULTS_PER_ROUND, 1)]
+    return [with_snapshot(rng, steps) for steps in rounds]
 
 
 def format_schedule(rounds: list[list[Step]]) -> str:

@@ -16,9 +16,9 @@ from typing import Any
 import soak_guest
 from drbd_tutorial import resource
 from machine import Broken, Machine
-from machines_real import prepare
 from mirror_site import MOUNT, NETWORK
 from site_of import Site, wait_for
+from uefi_tpm import prepare_host
 from volatile_disk import VolatileDisk
 
 HOSTS, WITNESS = "ab", "c"
@@ -51,6 +51,8 @@ lvcreate -qy -n filler -V 72M --thinpool pool vg0
 
 class SoakSite(Site):
     records_are_in_a_file = False
+    definition = soak_guest.DEFINITION
+    failover = "normal"
 
     def __init__(self, build: str) -> None:
         super().__init__(build, count=3, disk_mib=DATA_MIB, whole=HOSTS)
@@ -120,16 +122,20 @@ class SoakSite(Site):
         host.sh(HOST_SETUP, limit=300)
         host.put("/usr/bin/restic", Path(shutil.which("restic") or "").read_bytes())
         host.sh(f"chmod +x /usr/bin/restic; mkdir /srv/{host.name}")
-        prepare(host)
+        prepare_host(host)
 
     def create_guest(self) -> None:
         a = self["a"]
         self.order(f"volume create mirror/web {soak_guest.VOLUME_MIB}M")
         name = resource(a, "web")
         a.sh(f"drbdadm primary {name} && dd of=/dev/essaim/mirror/web conv=fsync", data=soak_guest.image())
-        self[WITNESS].put("/run/web.xml", soak_guest.DEFINITION)
+        self[WITNESS].put("/run/web.xml", self.definition)
         for words in ("vm define /run/web.xml --node a", "vm set web --ha restart", "vm start web"):
             self.order(words)
+
+    def set_failover(self, kind: str) -> None:
+        self.order(f"vm set web --failover {kind}")
+        wait_for(lambda: self.guest().get("failover_in_effect") == kind, f"fail-over is {kind}", step=1)
 
     def remove_guest(self) -> None:
         self.order("vm stop web")

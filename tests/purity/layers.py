@@ -29,7 +29,8 @@ BACK_EDGES = 17  # the length of back_edges.txt; it may only be lowered
 
 
 def layer_of(path: str) -> str:
-    return "actions/vm" if path.startswith("actions/vm/") else PLACED.get(path, os.path.dirname(path))
+    nested = (layer for layer in ("actions/storage", "actions/vm") if path.startswith(layer + "/"))
+    return next(nested, PLACED.get(path, os.path.dirname(path)))
 
 
 def crosses_subfolders(file: str, header: str) -> bool:

@@ -18,6 +18,7 @@ import sys
 from pathlib import Path
 
 import layers
+import storage_types
 
 PURE = re.compile(r"^(_*mem(cpy|set|cmp|move|chr|mem)(_chk)?|__assert_fail|__stack_chk_(fail|guard)"
                   r"|__(asan|ubsan|sanitizer|lsan)_\w+|_GLOBAL_OFFSET_TABLE_)$")
@@ -213,7 +214,7 @@ def main(root, build=None):
     libraries, wrong = check_symbols(build) if build else (0, [])
     includes, more = check_includes(root)
     codes, missing = check_codes(root)
-    more += missing + (check_switches(build) if build else [])
+    more += missing + storage_types.check(Path(root)) + (check_switches(build) if build else [])
     for text in wrong + more:
         print(text)
     if not includes:

@@ -3,7 +3,8 @@
 
 Three machines run on three to six nodes, of which some do not vote and one may be a witness. Nobody starts a machine
 by hand. The simulator itself checks that none runs twice or on a witness, and that each runs somewhere in time.
-Each seed is played a second time while ha-maintenance is turned on and off.
+Each seed is played a second time while ha-maintenance is turned on and off. A third play has a guest with fast
+fail-over, and faults that last about as long as such a fail-over.
 """
 import argparse
 import os
@@ -75,6 +76,25 @@ def play(seed, maintenance=False):
     return "\n".join(steps + ["run 80s", "expect one master", ""])
 
 
+def fast_play(seed):
+    draw = random.Random(seed)
+    nodes = ["a", "b", "w"]
+    steps = ["node a b", "witness w", "drbd pair a b", f"machine web a drbd pair fast disks {draw.randint(1, 5)}"]
+    steps += [f"seed {seed}", "quiet all", f"form {draw.choice('ab')}"] + ["replication pair direct"] * (seed % 2)
+    cut, heal = ["replication pair cut"], ["replication pair heal"]
+    for _ in range(3 * ROUNDS):
+        steps += draw.choice([[], ["ha w fast"], ["ha w fast"], ["ha w normal"]])
+        steps += [f"run {draw.choice([1, 50, 1100, 8000])}ms"]
+        begin, end = fault(draw, nodes)
+        for step in draw.sample([begin, draw.choice([[], cut, cut])], 2):
+            steps += step + [f"run {draw.choice([1, draw.randint(3000, 6000)])}ms"]
+        steps += draw.choice([[], [], ["run 70s"]])
+        for step in draw.sample([end, heal], 2):
+            steps += step + [f"run {draw.choice([1, 500, 10000])}ms"]
+        steps += [f"start {node}" for node in nodes] + [f"run {draw.randint(1, 30)}s"]
+    return "\n".join(steps + ["run 80s", "crash a", "run 70s", "expect machine web b", "expect no split-brain", ""])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary")
@@ -86,6 +106,7 @@ def main():
         options.first, options.seeds = int(time.time()), 1000
     seeds = range(options.first, options.first + options.seeds)
     plays = [(seed, play(seed, maintenance)) for seed in seeds for maintenance in (False, True)]
+    plays += [(seed, fast_play(seed)) for seed in seeds]
     for seed, text in plays:
         with tempfile.NamedTemporaryFile("w", suffix=".play") as file:
             file.write(text)

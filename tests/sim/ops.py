@@ -67,7 +67,10 @@ def check_models():
 def check_fencing():
     code, parts, err = ops("fencing")
     test("no machine starts on a stale DRBD copy, unless a rule of fencing is switched off",
-         code == 0 and [part["violations"] for part in parts] == [0] + [1] * 9, f"{parts} {err}")
+         code == 0 and [part["violations"] for part in parts] == [0] + [1] * 10, f"{parts} {err}")
+    code, parts, err = ops("takeover")
+    test("a fast fail-over has one writer and loses no write, unless one of its rules is switched off",
+         code == 0 and [part["violations"] for part in parts] == [0] + [1] * 7, f"{parts} {err}")
     code, parts, err = ops("failed-disks")
     test("a guest goes on when one of two failed disks returns, unless a step of the reconciler is left out",
          code == 0 and [part["violations"] for part in parts] == [0, 1, 1, 1, 1], f"{parts} {err}")

@@ -46,6 +46,19 @@ def test_two_hosts_and_a_witness_survive_every_failure():
     assert 5000 <= cut["machines"][0]["after_ms"] < 7000, "I/O is frozen until the peer is marked as outdated"
 
 
+def test_a_fast_machine_moves_in_seconds_and_needs_only_one_network():
+    machine = "[machine web]\nhost = pve1\nFailover = Fast\n"
+    assert "needs 'ha = restart', and a DRBD pair" in sim("check", "-", code=2, text=THREE + machine).stderr
+    report, rows = check(f"{THREE}[drbd mirror]\nnodes = pve1 pve2\n{machine}drbd = mirror\n")
+    assert not points(report), points(report)
+    web = {name: row["machines"][0] for name, row in rows.items()}
+    for name in ("node pve1 down", "node pve1 cut off"):
+        assert web[name]["host"] == "pve2" and web[name]["after_ms"] < 7000, web[name]
+    for name in ("node pve1 cut off except for DRBD", "DRBD link of mirror cut", "daemon on pve1 paused",
+                 "link pve1 -> pve2 cut", "link pve2 -> pve1 cut"):
+        assert web[name]["host"] == "pve1", (name, web[name])
+
+
 def test_failures_one_after_the_other_are_tried_in_both_orders():
     five = "[room east]\nnodes = a b c d e\n[machine web]\nhost = a\n"
     _, rows = check(five, "--sequential", "--only", "node")

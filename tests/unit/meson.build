@@ -48,6 +48,8 @@ unit_tests = {
   'captures': {'sources': ['actions/storage/test_captures.c', 'fixtures/capture.c'], 'deps': [actions],
     'args': [meson.project_source_root() / 'tests/captures']},
   'dir_probe': {'sources': ['actions/storage/test_dir_probe.c'], 'deps': [actions]},
+  'drivers': {'sources': ['actions/storage/test_drivers.c'], 'deps': [actions],
+    'args': [meson.project_source_root() / 'docs/storage.md']},
   'lvm': {'sources': ['actions/storage/test_lvm.c'], 'deps': [actions]},
   'storage_seen': {'sources': ['actions/storage/test_storage_seen.c'], 'deps': [actions]},
   'verb_storage': {'sources': ['actions/storage/test_verb_storage.c'], 'deps': [actions]},

@@ -101,7 +101,8 @@ def absorb_guests(model: Model, seen: Survey, label: str, keys: dict[str, str]) 
                       for target, source in found.drives.items()}
             model.guests[key] = Guest(key, found.name, found.node, drives, found.uuid, bool(record), found.power,
                                       found.description, dict(found.firmware), record.get("tags", ""),
-                                      record.get("home", ""), found.bridges, found.devices)
+                                      record.get("home", ""), found.bridges, found.devices,
+                                      record.get("template", False))
         else:
             del model.guests[key]
 

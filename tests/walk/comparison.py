@@ -52,6 +52,8 @@ def guest_faults(model: Model, seen: Survey, guest: Guest) -> Iterator[Fault]:
     record = seen.placed.get(guest.uuid)
     if (record and (record["name"], record["placed"])) != ((guest.name, guest.node) if guest.managed else None):
         yield Fault(1, "a guest has the wrong record", f"{guest.name} on {guest.node}: {record}")
+    if record and (record["template"] != guest.template or (guest.template and domain.power != "off")):
+        yield Fault(1, "a template runs, or has the wrong setting", f"{guest.name}: {record}")
 
 
 def disk_faults(seen: Survey, key: str, disk: Disk) -> Iterator[Fault]:
@@ -77,6 +79,8 @@ def record_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]
     for key, state in model.states.items():
         if state.operation and key not in listed and not state.may_go:
             yield Fault(2, "a kept state is gone that no command named", key, key)
+        elif state.snapshot and (key in listed) == state.may_go:
+            yield Fault(3, "a new snapshot is missing, or a removed one is listed", key, key)
         elif state.operation in seen.partial - before.partial and not state.may_go:
             yield Fault(3, "a kept state is not whole", key, key)
     for key, backup in model.backups.items():

@@ -52,6 +52,26 @@ def clone(p: Picker) -> str:
     return f"{guest.name} {p.new_name()} {p.maybe(0.3, f'--storage {p.storage()}')} {host_devices(p, guest)}"
 
 
+def snapshot_of(p: Picker) -> tuple[Guest, str]:
+    key = p.one(key for key, state in p.model.states.items() if state.snapshot and state.guest)
+    guest = p.model.guests.get(p.model.states[key].owner, p.model.states[key].guest)
+    assert guest
+    return guest, f"{{state:{key}}}"
+
+
+def clone_or_its_snapshot(p: Picker) -> str:
+    if p.chance(0.6) or not any(state.snapshot for state in p.model.states.values()):
+        return clone(p)
+    guest, snapshot = snapshot_of(p)
+    return f"{guest.name} {p.new_name()} --snapshot {snapshot} {p.maybe(0.3, f'--storage {p.storage()}')}"
+
+
+def change(p: Picker) -> str:
+    guest = p.guest()
+    template = f"--template {'no' if guest.template else 'yes'}"
+    return f"{guest.name} {p.one([f'--description note{p.label} --os linux', '--tags prod', template])}"
+
+
 def attach(p: Picker) -> str:
     if p.site.devices and p.chance(0.3):
         return f"{p.guest(lambda guest: not is_on(guest)).name} {p.one(p.site.devices)}"
@@ -78,6 +98,8 @@ def migrate(p: Picker) -> str:
     if p.chance(0.1):
         return f"{guest.name} {p.guest(lambda other: other is not guest and other.node == guest.node).name} {to}"
     where = p.one([to, to, to, f"--storage {storage}", f"{to} --storage {storage}"])
+    if p.model.has_snapshots(guest):
+        where += p.maybe(0.8, " --leave-snapshots")
     return f"{guest.name} {where} {p.maybe(0.1, '--format qcow2')} {p.maybe(0.3 * is_on(guest), '--offline')}"
 
 
@@ -221,11 +243,12 @@ DRAWS = {
     "vm define": Draw(1, define),
     "vm import": Draw(1, lambda p: f"{{file}} --name {p.new_name()} --node {p.host()} --storage {p.storage()}"),
     "vm adopt": Draw(4, adopt),
-    "vm clone": Draw(3, clone),
+    "vm clone": Draw(4, clone_or_its_snapshot),
+    "vm snapshot": Draw(6, lambda p: f"{p.guest().name} snap{p.label}"),
+    "vm remove-snapshot": Draw(3, lambda p: "{0.name} {1}".format(*snapshot_of(p))),
     "vm attach": Draw(7, attach),
     "vm detach": Draw(7, detach),
-    "vm set": Draw(2, lambda p: f"{p.guest().name} "
-                   + p.one([f"--description note{p.label} --os linux", "--tags prod"])),
+    "vm set": Draw(3, change),
     "vm rename": Draw(3, lambda p: f"{p.guest().name} {p.new_name()}"),
     "vm undefine": Draw(1, lambda p: p.guest().name),
     "vm delete": Draw(6, lambda p: "{0} --confirm {0}".format(p.guest().name)),

@@ -6,7 +6,6 @@ import os
 import shutil
 import socket
 import subprocess
-import tempfile
 from pathlib import Path
 from typing import Any, Callable
 
@@ -17,6 +16,7 @@ import stamps
 from access import Image, Site, sees_uplinks
 from cluster import wait_for
 from everyday_site import FileServer
+from reflinks import mount_xfs
 from restic_key import cheap_repository
 
 LOCAL = "/var/cache/libvirt"  # Each host has its own.
@@ -70,7 +70,7 @@ class FolderSite(Daemons):
 
     def __init__(self, clusters: list[Any]) -> None:
         os.mkdir(COMMON)
-        lab.run("mount", "--bind", tempfile.mkdtemp(), COMMON)
+        mount_xfs(COMMON, mib=4096)
         Path(COMMON, "password").write_text(cheap_repository(VAULT))
         hosts.RUN_IN_MEMORY = True
         self.second_cluster: Callable[[], Site] | None = lambda: SecondCluster(clusters)

@@ -63,6 +63,7 @@ class Guest:
     home: str = ""
     bridges: tuple[str, ...] = ()
     devices: frozenset[str] = frozenset()  # the IDs of its PCI and USB devices
+    template: bool = False
 
     def disks(self) -> set[str]:
         return {drive.disk for drive in self.drives.values()}
@@ -70,7 +71,7 @@ class Guest:
 
 @dataclass
 class State:
-    """What a migration, restore, revert or deletion has kept."""
+    """What a snapshot, migration, restore, revert or deletion has kept."""
     cause: str
     owner: str  # the key of a guest, or the lineage of a volume
     titles: set[str]  # the names by which `volume confirm` finds it
@@ -81,6 +82,7 @@ class State:
     may_go: bool = False
     undoable: bool = False  # A revert with --to has kept it.
     successors: set[str] = field(default_factory=set)  # the disks that the guest got instead
+    snapshot: str = ""  # its name
 
 
 @dataclass
@@ -156,6 +158,9 @@ class Model:
 
     def history(self, owner: str) -> list[str]:
         return [key for key, state in self.states.items() if state.owner == owner]
+
+    def has_snapshots(self, guest: Guest) -> bool:
+        return any(self.states[key].snapshot for key in self.history(guest.key))
 
     def name_is_free(self, name: str) -> bool:
         return all(guest.name != name for guest in self.guests.values())

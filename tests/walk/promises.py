@@ -6,6 +6,7 @@ from model import PLAIN, SECOND, Fault, Guest, Model
 from rules import Event, may_be_needed, own_disks
 from rules_backups import selected
 from rules_networks import network_is_promised
+from rules_snapshots import find_state
 from rules_states import chosen_state
 
 VOLUME_NAMES = ("data", "logs")  # The user chooses these, so they may clash. All other names are generated.
@@ -78,7 +79,8 @@ def migration_is_promised(model: Model, event: Event, guest: Guest) -> bool:
     if guest.devices or any(other.name == guest.name and other is not guest for other in model.guests.values()):
         return False
     names = {str(model.disks[key].volume).split("/")[1] for key in guest.disks()}
-    return event.words[3:-1] == ("--to",) and event.value("to") != guest.node and names.isdisjoint(VOLUME_NAMES)
+    words = ("--to", event.value("to"), *["--leave-snapshots"] * model.has_snapshots(guest))
+    return event.words[3:] == words and event.value("to") != guest.node and names.isdisjoint(VOLUME_NAMES)
 
 
 def drill_is_promised(model: Model, event: Event) -> bool:
@@ -116,6 +118,14 @@ def is_promised(model: Model, event: Event) -> bool:
     if not guest or not is_ordinary(model, guest):
         return False
     match event.name:
+        case "vm clone" if event.has("snapshot"):
+            state = model.states[event.inputs[0]]
+            return state.owner == guest.key and can_return(model, event.inputs[0]) and \
+                model.name_is_free(event.arguments[1])
+        case "vm remove-snapshot":
+            key = find_state(model, event.arguments[1])
+            return key in model.history(guest.key) and \
+                all(not model.users(disk) and model.states_needing(disk) == {key} for disk in model.states[key].disks)
         case "vm clone" | "vm rename":
             return model.name_is_free(event.arguments[1])
         case "vm attach":
@@ -124,4 +134,4 @@ def is_promised(model: Model, event: Event) -> bool:
             return migration_is_promised(model, event, guest)
         case "backup run":
             return not event.has("exclude")
-    return event.name in ("vm delete", "vm undefine", "vm set")
+    return event.name in ("vm delete", "vm undefine", "vm set", "vm snapshot")

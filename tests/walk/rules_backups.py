@@ -120,9 +120,9 @@ def restore(model: Model, event: Event, recognizes: bool = True) -> None:
         return
     guest = replace(deepcopy(backup.guest), node=event.host, power="off", drives={})
     if event.has("as"):
-        guest.key, guest.name, guest.uuid = event.key("guest"), event.value("as"), ""
+        guest.key, guest.name, guest.uuid, guest.template = event.key("guest"), event.value("as"), "", False
     if present := model.guests.get(guest.key):
-        guest.name, guest.node = present.name, present.node
+        guest.name, guest.node, guest.template = present.name, present.node, present.template
     if not event.has("host-devices") and (event.has("as") or guest.node != backup.guest.node):
         guest.devices &= present.devices if present else set()
     for target, drive in backup.guest.drives.items():

@@ -4,6 +4,7 @@ from string import ascii_lowercase
 
 from model import Drive, Fault, Guest, Model
 from rules import Event, add_disk, input_contents, keep, may_be_needed, own_disks, rule, size_of
+from rules_snapshots import chosen_snapshot, snapshot_guest
 from stamps import Contents
 
 POWER = {"vm shutdown": "off", "vm stop": "off", "vm pause": "paused", "vm resume": "running"}
@@ -62,6 +63,8 @@ def adopt(model: Model, event: Event) -> None:
 @rule("vm clone")
 def clone(model: Model, event: Event) -> None:
     source = model.guest(event.arguments[0])
+    if event.has("snapshot"):
+        source = snapshot_guest(model, chosen_snapshot(model, event.value("snapshot")))
     guest = add_guest(model, event, event.arguments[1], source.node)
     guest.description, guest.bridges = None, source.bridges
     guest.devices = source.devices if event.has("host-devices") else frozenset()
@@ -98,6 +101,7 @@ def change(model: Model, event: Event) -> None:
     guest = model.guest(event.arguments[0])
     guest.description = event.value("description") or guest.description
     guest.tags = event.value("tags", guest.tags)
+    guest.template = event.value("template") == "yes" if event.has("template") else guest.template
 
 
 @rule("vm rename")

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from model import GONE, LASTING, PLAIN, Drive, Fault, Guest, Model, State
 from rules import Event, keep, may_be_needed, own_disks, rule, set_fates
+from rules_snapshots import find_state, snapshot_guest, with_copies
 
 
 def release(model: Model, state: State, fate: str) -> None:
@@ -18,10 +19,11 @@ def release(model: Model, state: State, fate: str) -> None:
 def meant(model: Model, event: Event) -> dict[str, State]:
     """What a revert has kept goes only by its number. Advice is about the guest for which it was printed."""
     title = event.arguments[0]
-    if exact := {key: state for key, state in model.states.items() if title in (str(state.operation), state.id)}:
+    states = {key: state for key, state in model.states.items() if not state.snapshot}
+    if exact := {key: state for key, state in states.items() if title in (str(state.operation), state.id)}:
         return exact
     guest = model.find_guest(title) if event.name == "vm confirm" else None
-    return {key: state for key, state in model.states.items()
+    return {key: state for key, state in states.items()
             if (state.owner == guest.key if guest else title in state.titles) and state.cause != "vm revert"
             and (not event.advised_for or state.owner in event.advised_for)}
 
@@ -38,30 +40,34 @@ def confirm(model: Model, event: Event) -> None:
 @rule("walk expire")
 def expire(model: Model, event: Event) -> None:
     for state in model.states.values():
-        if state.cause != "vm revert":
+        if state.cause != "vm revert" and not state.snapshot:
             release(model, state, GONE)
 
 
 def chosen_state(model: Model, event: Event) -> str:
     """The key of the state to which a revert returns. Empty if there is none."""
     if event.has("to"):
-        return next((key for key, state in model.states.items() if state.id == event.value("to")), "")
+        return find_state(model, event.value("to"))
     guest = model.find_guest(event.arguments[0])
     return next((key for key in reversed(model.history(guest.key if guest else ""))
-                 if (model.states[key].disks or model.states[key].undoable) and model.states[key].guest), "")
+                 if (model.states[key].disks or model.states[key].undoable) and model.states[key].guest
+                 and not model.states[key].snapshot), "")
 
 
 def take_state(model: Model, event: Event) -> tuple[State, Guest]:
-    state = model.states.pop(chosen_state(model, event), None)
+    state = model.states.get(key := chosen_state(model, event))
     if not state or not state.guest:
         raise Fault(1, "a revert succeeded without a whole state", event.arguments[0])
+    if state.snapshot:
+        return state, with_copies(model, event, snapshot_guest(model, state))
+    del model.states[key]
     return state, replace(deepcopy(state.guest), power="off")
 
 
 def install(model: Model, event: Event, guest: Guest, successors: frozenset[str] = frozenset()) -> None:
     returning = guest.disks() & model.disks.keys()
     if present := model.guests.get(guest.key):
-        guest.name = present.name
+        guest.name, guest.template = present.name, present.template
         lineages = {model.disks[key].lineage for key in returning - present.disks()
                     if not model.disks[key].may_count_as_new}
         leaving = (own_disks(model, present) | (successors & present.disks() & model.disks.keys())) - returning

@@ -176,7 +176,7 @@ class Surveyor:
     def survey(self) -> Survey:
         images = {image.identity: image for image in self.site.images()}
         bases = {key: self.site.identity(image.node, image.backing) for key, image in images.items() if image.backing}
-        placed = {vm["uuid"]: {key: vm[key] for key in ("name", "placed", "home", "tags")}
+        placed = {vm["uuid"]: {key: vm[key] for key in ("name", "placed", "home", "tags", "template")}
                   for vm in self.client.get("vms")["vms"] if vm["managed"]}
         volumes = {}
         for volume in self.client.get("volumes")["recorded"]:

@@ -5,6 +5,7 @@
 
 #include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
@@ -84,6 +85,8 @@ static int plan_addition(const struct plan_context *context, const struct vm_pla
 	if (attachments_find(present, attachment_id(&a)) != NULL)
 		return REFUSE(-EEXIST, "it has %s already: essaim vm show %s", attachment_id(&a),
 		              SHELL_WORD(row->name));
+	if (!a.readonly && fast_admit_storage(context->view, row, "", why) < 0)
+		return -EINVAL;
 	if (present->count == ATTACHMENTS_MAX)
 		return REFUSE(-E2BIG,
 		              "a guest can have at most %d folders and devices of its host: essaim "

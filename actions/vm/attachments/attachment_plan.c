@@ -47,7 +47,7 @@ static bool exposes_storage(struct exposure *e)
 	for (uint32_t cursor = 0; storage_next(e->context->view, &cursor, &storage);) {
 		say(group, sizeof group, "/dev/%s", storage.group);
 		if ((storage.shared || storage_on(&storage, e->node)) &&
-		    (storage_has_path(storage.type)
+		    (storage_has(&storage, CAPABILITY_FILES)
 		         ? path_is_within(storage.path, e->path) ||
 		               path_is_within(resolved(e, storage.path), e->path)
 		         : strcmp(group, e->path) == 0))

@@ -100,7 +100,8 @@ static const char *put_new_attributes(struct rewriter *r, const char *element)
 		return ",file,dev,pool,volume,mode,";
 	}
 	put_attribute(r, "type", change->qcow2 ? "qcow2" : "raw");
-	if (strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
+	if (!change->on_stack &&
+	    strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
 		return change->qcow2 ? ",type," : ",type," QCOW2_ATTRIBUTES;
 	put_attribute(r, "cache", DISK_REPLICATED_CACHE);
 	return ",type,cache,io," QCOW2_ATTRIBUTES;
@@ -216,4 +217,31 @@ size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *
 		return 0;
 	out[r.size] = '\0';
 	return r.size;
+}
+
+/* ---- changes ---- */
+
+void disk_change_to(struct disk_change *change, const struct disk_end *end)
+{
+	change->path = end->path;
+	change->block = end->kind != DISK_FILE;
+	change->qcow2 = end->qcow2;
+	change->element = (struct bytes){0};
+	change->on_stack = end->on_stack;
+}
+
+const char *disk_change_kind(const struct disk_change *change)
+{
+	return change->on_stack ? "stack" : change->block ? "block" : "file";
+}
+
+struct disk_change disk_change_read(const char *label, const char *kind, const char *format,
+                                    const char *path)
+{
+	struct disk_change change = {.path = path,
+	                             .block = !is(kind, "file"),
+	                             .qcow2 = !is(format, "raw"),
+	                             .on_stack = is(kind, "stack")};
+	snprintf(change.label, sizeof change.label, "%s", label);
+	return change;
 }

@@ -4,6 +4,7 @@
 #ifndef ESSAIM_DISK_REWRITE_H
 #define ESSAIM_DISK_REWRITE_H
 
+#include "actions/storage/disk_list.h"
 #include "proto/records/vm.h"
 
 /* With direct I/O a guest can change a page between DRBD's two reads of it. */
@@ -14,12 +15,20 @@ struct disk_change {
 	const char *path;              /* NULL: the disk is removed */
 	bool block, qcow2;
 	struct bytes element; /* without a path: the <disk> that takes its place, if any */
+	bool on_stack;        /* as in struct disk_end */
 };
 
 struct disk_changes {
 	uint32_t count;
 	struct disk_change list[VM_DISKS_MAX];
 };
+
+/* Sets everything but the label. The change refers to the end's path. */
+void disk_change_to(struct disk_change *change, const struct disk_end *end);
+/* For the command lines of helpers: "file", "block" or "stack". */
+const char *disk_change_kind(const struct disk_change *change);
+struct disk_change disk_change_read(const char *label, const char *kind, const char *format,
+                                    const char *path);
 
 /* Labels travel as one word: ",vda,vdb,", or "," for none. */
 #define DISK_LABELS_SIZE (VM_DISKS_MAX * (VM_TARGET_MAX + 1) + 2)

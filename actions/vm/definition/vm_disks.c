@@ -7,7 +7,8 @@
 #include "actions/storage/storage_rows.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
-#include "actions/storage/volume_plan.h"
+#include "actions/storage/lvm.h"
+#include "actions/storage/volume_rows.h"
 
 #define NAME_SAID 24 /* of a disk's own name, in a lock */
 
@@ -34,20 +35,10 @@ static void name_disk(const char *source, struct disk_name *out)
 
 bool disk_lies_on(const struct storage_row *storage, const char *source)
 {
-	struct disk_name name, begins; /* as all its volumes do */
+	const struct storage_driver *driver = storage_driver(storage);
+	struct disk_name name;
 	name_disk(source, &name);
-	if (storage_has_group(storage->type))
-		volume_mapped(storage->group, "", begins.text, sizeof begins.text);
-	else if (storage_has_path(storage->type))
-		snprintf(begins.text, sizeof begins.text, "%s/", storage->path);
-	else if (storage->type == STORAGE_DRBD)
-		snprintf(begins.text, sizeof begins.text, STORAGE_DRBD_LINKS "/%s/", storage->name);
-	else
-		return false;
-	size_t size = strlen(begins.text);
-	if (strncmp(name.text, begins.text, size) != 0)
-		return false;
-	return !storage_has_group(storage->type) || name.text[size] != '-'; /* "vg--a-lv" is of "vg-a" */
+	return driver->holds != NULL && driver->holds(storage, name.text);
 }
 
 bool disk_title(const struct storage_row *storage, const char *source, char out[DISK_TITLE_MAX + 1])
@@ -56,7 +47,7 @@ bool disk_title(const struct storage_row *storage, const char *source, char out[
 	char path[VM_PATH_MAX + 1], name[VM_PATH_MAX + 1];
 	if (!disk_lies_on(storage, source))
 		return false;
-	const char *at = strrchr(source, '/') + 1, *suffix = storage_has_path(storage->type) ? strrchr(at, '.') : NULL;
+	const char *at = strrchr(source, '/') + 1, *suffix = storage_has(storage, CAPABILITY_FILES) ? strrchr(at, '.') : NULL;
 	snprintf(name, sizeof name, "%.*s", suffix == NULL ? VM_PATH_MAX : (int)(suffix - at), at);
 	name_disk(source, &wanted);
 	bool whole = storage_volume_path(storage, name, path, sizeof path);

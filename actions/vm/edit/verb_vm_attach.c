@@ -18,6 +18,7 @@
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/network/networks.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_activation.h"
@@ -80,6 +81,8 @@ static int check_disk(const struct plan_context *context, const struct vm_place 
 	if (read.disk_count >= VM_DISKS_MAX)
 		return REFUSE(-E2BIG, "a machine can have at most %d drives: essaim vm show %s",
 		              VM_DISKS_MAX, SHELL_WORD(name));
+	if (fast_admit_storage(context->view, place->row, volume->storage.name, why) < 0)
+		return -EINVAL;
 	if (place->row->restart && !volume->storage.shared)
 		return REFUSE(
 		    -EINVAL,
@@ -115,8 +118,7 @@ static int plan_disk(const struct plan_context *context, const struct vm_place *
 	    !memo_set(out->memo, "volume", title) ||
 	    (volume.storage.shared && !volume_lock_disk(&volume, volume.volume.name, &out->locks)))
 		return REFUSE(-ENAMETOOLONG, "the path of '%s' is too long", title);
-	bool replicated =
-	    volume.storage.type == STORAGE_DRBD || volume.storage.type == STORAGE_DRBD_LVM;
+	bool replicated = storage_is_replicated(&volume.storage);
 	json_object_update_new(device, json_pack("{s:s, s:s*, s:b}", "disk", path, "bus", bus,
 	                                         "replicated", replicated));
 	say(out->told, sizeof out->told, "attach '%s' to '%s' on %s", title, place->row->name,

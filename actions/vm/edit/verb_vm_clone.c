@@ -20,7 +20,9 @@
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/disk_sharing.h"
 #include "actions/vm/disk_writers.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_survivor.h"
@@ -37,6 +39,8 @@ struct cloner {
 	int status;
 	struct engine_member node;
 	struct vm_seen source;
+	struct disk_list snapshot; /* without a name if the present disks are the source */
+	struct guest_state state;  /* of that snapshot */
 	struct disk_list disks;
 	struct disk_changes changes;
 	struct vm_uuid uuid;   /* of a container's clone; else zero */
@@ -69,7 +73,7 @@ static bool find_storage(const struct cloner *c, const char *image, struct stora
 		return true;
 	for (uint32_t cursor = 0; file != NULL && storage_next(c->context->view, &cursor, out);) {
 		say(path, sizeof path, "%s%s", out->path, file);
-		if (storage_has_path(out->type) && storage_on(out, c->node.id) &&
+		if (storage_has(out, CAPABILITY_FILES) && storage_on(out, c->node.id) &&
 		    preflight_same_file(c->context, c->node.id, image, path))
 			return true;
 	}
@@ -80,8 +84,11 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 {
 	char name[VOLUME_TITLE_MAX + 1];
 	struct storage_row storage;
-	struct vm_need image;
-	if (!find_image(&c->source, written->need.label, &image) ||
+	struct step_why ignored;
+	const struct disk_copy *kept = snapshot_disk(&c->snapshot, &c->state, written->need.label);
+	struct vm_need image = {.label = written->need.label,
+	                        .source = kept != NULL ? kept->from.path : ""};
+	if ((kept == NULL && !find_image(&c->source, written->need.label, &image)) ||
 	    strlen(image.label) > VM_TARGET_MAX || c->changes.count == VM_DISKS_MAX)
 		return REFUSE(c->why, -EINVAL,
 		              "%s is not a disk that can be copied: essaim vm show %s",
@@ -90,6 +97,8 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 	                               .format = written->format,
 	                               .storage = given(c, "storage"),
 	                               .name = name};
+	if (request.storage == NULL && kept != NULL && kept->from.storage[0] != '\0')
+		request.storage = kept->from.storage;
 	if (request.storage == NULL && find_storage(c, image.source, &storage))
 		request.storage = storage.name;
 	volume_name_for_disk(c->context->view, request.storage, given(c, "new"), c->disks.count,
@@ -99,10 +108,12 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 		r = disks_add_free(c->context, &c->disks, &request, c->why);
 	if (r < 0)
 		return r;
-	const struct disk_end *to = &c->disks.disks[c->disks.count - 1].to;
+	struct disk_copy *disk = &c->disks.disks[c->disks.count - 1];
+	if (kept != NULL)
+		snapshot_as_source(kept, disk);
+	disk_choose_sharing(c->context, &c->source.needs, image.label, &c->disks, &ignored);
 	struct disk_change *change = &c->changes.list[c->changes.count++];
-	*change = (struct disk_change){
-	    .path = to->path, .block = to->kind != DISK_FILE, .qcow2 = to->qcow2};
+	disk_change_to(change, &disk->to);
 	say(change->label, sizeof change->label, "%s", image.label);
 	return 0;
 }
@@ -146,6 +157,57 @@ static int find_source(struct cloner *c, struct operation_plan *out)
 	           : REFUSE(c->why, -ENAMETOOLONG, "the combined names of its disks are too long");
 }
 
+/* The guest is not locked, so it can run, stop and fail over meanwhile. */
+static int find_snapshot(struct cloner *c, struct operation_plan *out)
+{
+	char variables[DISK_KEPT_PATH_SIZE];
+	struct vm_place place;
+	int r = vm_place_kept(c->context, &place, c->why);
+	if (r == 0)
+		r = snapshot_open(c->context, place.row, given(c, "snapshot"), &c->snapshot,
+		                  &c->state, &place.node, c->why);
+	if (r != 0)
+		return r;
+	c->node = place.node;
+	c->source.uuid = place.row->uuid;
+	memcpy(c->source.name, place.row->name, sizeof c->source.name);
+	out->targets[out->target_count++] = c->node.id;
+	kept_lock(&c->snapshot, &out->locks);
+	memo_set(out->memo, "source", c->snapshot.owner);
+	disk_kept_name(c->snapshot.firmware[0], c->snapshot.tag, variables);
+	if (c->snapshot.firmware[0][0] != '\0')
+		memo_set(out->memo, "variables", variables);
+	if (c->snapshot.differs)
+		memo_set(out->memo, DRBD_CLONES_DIFFER, "yes");
+	return vm_name_free(c->context, &place, given(c, "new"), c->why);
+}
+
+static bool is_held_for_a_change(const struct engine_view *view, const char *lock)
+{
+	struct registry_row row;
+	const char *held;
+	bool waits;
+	for (uint32_t cursor = 0;
+	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
+		for (uint32_t at = 0; locks_next(&row.operation->locks, &at, &waits, &held);) {
+			if (strcmp(held, lock) == 0 && strcmp(row.operation->verb, "clone") != 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Another clone does not change the source, so this plan still holds after it. */
+static void wait_for_other_clones(const struct engine_view *view, struct lock_list *locks)
+{
+	const struct lock_list wanted = *locks;
+	const char *lock;
+	bool waits;
+	locks->size = 0;
+	for (uint32_t cursor = 0; locks_next(&wanted, &cursor, &waits, &lock);)
+		locks_add(locks, waits || !is_held_for_a_change(view, lock), lock);
+}
+
 static int check_definition(struct cloner *c)
 {
 	static struct vm_definition read; /* too large for the stack */
@@ -181,6 +243,7 @@ static int store(const struct cloner *c, struct operation_plan *out)
 		if (drbd_of_path(c->context->view, c->disks.disks[i].from.path, &resource, NULL))
 			drbd_lock(out, resource.name);
 	}
+	wait_for_other_clones(c->context->view, &out->locks);
 	say(lock, sizeof lock, "vm %s", given(c, "new"));
 	vm_uuid_text(&c->uuid, uuid);
 	if (size > 0 && locks_add(&out->locks, false, lock) &&
@@ -192,13 +255,14 @@ static int store(const struct cloner *c, struct operation_plan *out)
 
 static void describe_plan(const struct cloner *c, struct operation_plan *out)
 {
-	char copy[2 * DISK_PATH_SIZE + 16];
+	char copy[2 * DISK_PATH_SIZE + 32];
 	say(out->subject, sizeof out->subject, "%s on %s", given(c, "new"), c->node.name);
 	say(out->told, sizeof out->told, "clone '%s' on %s as '%s'", c->source.name, c->node.name,
 	    given(c, "new"));
 	for (uint32_t i = 0; i < c->disks.count; i++) {
-		say(copy, sizeof copy, "copy %s to %s", c->disks.disks[i].from.path,
-		    c->disks.disks[i].to.path);
+		say(copy, sizeof copy,
+		    c->disks.disks[i].shares ? "share the blocks of %s with %s" : "copy %s to %s",
+		    c->disks.disks[i].from.path, c->disks.disks[i].to.path);
 		say_more(out->told, sizeof out->told, copy);
 	}
 }
@@ -211,7 +275,7 @@ static int plan(const struct plan_context *asked, struct operation_plan *out, st
 	split = *asked;
 	c = (struct cloner){
 	    .context = context, .why = why, .settings = vm_definition_take_settings(&split.blob)};
-	int r = find_source(&c, out);
+	int r = given(&c, "snapshot") != NULL ? find_snapshot(&c, out) : find_source(&c, out);
 	if (r == 0)
 		r = check_definition(&c);
 	struct attachment_taker taker = {.name = given(&c, "new"),
@@ -235,6 +299,12 @@ static int plan(const struct plan_context *asked, struct operation_plan *out, st
 }
 
 /* ---- the steps ---- */
+
+static CHECK(reads_present_disks)
+{
+	return step_argument(context, "snapshot") != NULL ? STEP_SKIP
+	                                                  : migration_ledger_follows(context, why);
+}
 
 static BUILD(show_source)
 {
@@ -309,7 +379,7 @@ static BUILD(personalize)
 #define STEP(title, host, ...) {.name = (title), .where = (host), .timeout = CHANGING, __VA_ARGS__}
 
 static const struct verb_step steps[] = {
-	STEP("check that the source is off", SOURCE, .check = migration_ledger_follows, .act = {show_source, source_is_off},
+	STEP("check that the source is off", SOURCE, .check = reads_present_disks, .act = {show_source, source_is_off},
 	     .repeatable = true, .harmless = true, .cancellable = true),
 	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
 	DISKS_INSPECT(SOURCE),
@@ -355,6 +425,7 @@ static const struct verb_argument arguments[] = {
     {"name", ARGUMENT_TEXT, true, "the source"},
     {"new", ARGUMENT_TEXT, true, "the name of the clone"},
     {"storage", ARGUMENT_TEXT, false, "of the new disks"},
+    {"snapshot", ARGUMENT_TEXT, false, "the snapshot to clone instead of the present state"},
     {"seed", ARGUMENT_TEXT, false, "the path of its cloud-init disk, which is not copied"},
     {"same_network", ARGUMENT_FLAG, false, "a container's clone gets no address of its own"},
     HOST_DEVICES_ARGUMENT,

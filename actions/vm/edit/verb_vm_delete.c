@@ -22,6 +22,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/migration/vm_portable.h"
@@ -185,6 +186,7 @@ static void describe_plan(const struct deletion *d, struct operation_plan *out)
 	    goes[0] != '\0' ? ", which can be recovered until they expire" : "",
 	    stays[0] != '\0' ? "; leave " : "", stays);
 	vm_walk(d->context->view, name_silent_holder, out->told);
+	snapshots_say_staying(d->context->view, list.owner, out->told);
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,
@@ -272,7 +274,7 @@ static const struct verb_step steps[] = {
 /* The disks that its migrations have kept no longer have a successor that could be checked. */
 static bool find_unmarked(const struct engine_view *view, struct disk_list *out)
 {
-	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, KEPT_TEXTS(list.owner), out);) {
 		if (strcmp(out->owner, list.owner) == 0 && out->deleted[0] == '\0' &&
 		    strcmp(out->deleted_since, list.deleted) != 0)
 			return true;
@@ -310,6 +312,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		            "essaim volume kept");
 	else
 		advise_confirm(context->operation->number, why);
+	snapshots_say_staying(context->view, list.owner, why->text);
 	return kept_store(out, &list, disks_blob_state(context)) &&
 	       vm_change(out, row, true, version);
 }
@@ -388,6 +391,9 @@ static enum step_verdict check_workflow(CONTEXT, const struct engine_request *ch
 		if (request_id_equal(&row.audit->id, &first))
 			advise_confirm(row.audit->number, why);
 	}
+	char owner[VM_UUID_TEXT];
+	if (memo_get(context->operation->memo, "guest", owner, sizeof owner))
+		snapshots_say_staying(context->view, owner, why->text);
 	return STEP_OK;
 }
 

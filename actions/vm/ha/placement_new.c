@@ -64,8 +64,7 @@ static bool has_room(const struct engine_view *view, node_id node,
                      const struct storage_row *storage, uint64_t bytes, struct step_why *why)
 {
 	char texts[2][SIZE_SAID];
-	if (storage->type != STORAGE_DIR && storage->type != STORAGE_NFS &&
-	    storage->type != STORAGE_LVM && storage->type != STORAGE_LVM_THIN)
+	if (!storage_has(storage, CAPABILITY_VOLUMES) || storage_is_replicated(storage))
 		return true;
 	struct storage_seen seen = storage_reported(view, node, storage);
 	if (seen.state == STORAGE_UNSEEN)
@@ -93,7 +92,7 @@ static bool has_storages(const struct engine_view *view, node_id node, const jso
 			return UNSUITED("it does not have the storage '%s'", storage.name);
 		if (json_is_true(json_object_get(options, "sparse")))
 			bytes = bytes > 0; /* It needs only some room. */
-		bool mirrored = storage.type == STORAGE_DRBD &&
+		bool mirrored = storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES) &&
 		                storage_find(view, storage.source, &below, NULL);
 		if (!has_room(view, node, mirrored ? &below : &storage, bytes, why))
 			return false;

@@ -4,6 +4,7 @@
 #include "actions/vm/ha/maintenance.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
 #include "proto/text/text.h"
@@ -134,6 +135,15 @@ static bool has_single_copy(const struct engine_view *view, const struct vm_row 
 	return why.text[0] != '\0';
 }
 
+/* A host that is about to guard a fast guest no longer checks its disks for fast fail-over. */
+static bool is_armed(const struct engine_view *view, const struct vm_row *row)
+{
+	struct step_why why = {""};
+	if (row->fast_armed && !row->fast)
+		fast_object(view, row, &why);
+	return vm_fails_over(row) && why.text[0] == '\0';
+}
+
 struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_row *row,
                               node_id master)
 {
@@ -145,6 +155,7 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 	if (!answers(view, row->node)) {
 		answer.status = row->wanted == VM_WANTED_OFF ? VM_STATUS_STOPPED
 		                : maintenance_id(view) != 0  ? VM_STATUS_SUSPENDED
+		                : row->fast_armed            ? VM_STATUS_HOST_SILENT
 		                : vm_armed(row)              ? VM_STATUS_PERMIT_WAIT
 		                                             : VM_STATUS_NEEDS_PROOF;
 		return answer;
@@ -154,10 +165,12 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 		answer.status = VM_STATUS_UNKNOWN; /* A start or a stop is not recorded yet. */
 	if (answer.status == VM_STATUS_MAINTENANCE)
 		answer.status = VM_STATUS_UNKNOWN; /* The ledger is newer than the report. */
+	if (row->wanted != VM_WANTED_OFF && fast_is_paused(view, row))
+		answer.status = VM_STATUS_CUT_OFF;
 	if (maintenance_id(view) != 0 && answer.status != VM_STATUS_STOPPED &&
 	    !vm_status_is_down(answer.status))
 		answer.status = VM_STATUS_MAINTENANCE;
-	else if (!vm_armed(row) &&
+	else if (!is_armed(view, row) &&
 	         (answer.status == VM_STATUS_PROTECTED || answer.status == VM_STATUS_UNKNOWN))
 		answer.status = VM_STATUS_NOT_ARMED;
 	else if (answer.status == VM_STATUS_PROTECTED &&

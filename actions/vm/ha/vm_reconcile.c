@@ -60,6 +60,8 @@ static struct vm_decision on_master(const struct vm_situation *s)
 		return wait_for(VM_STATUS_SUSPENDED);
 	if (!s->armed && !leave_is_sure(s->proof))
 		return wait_for(VM_STATUS_NEEDS_PROOF);
+	if (s->proof == LEAVE_NOT && s->fast)
+		return wait_for(VM_STATUS_HOST_SILENT);
 	if (s->proof == LEAVE_NOT) {
 		enum vm_step step = s->kernel_silent ? VM_STEP_FENCE : VM_STEP_KNOCK;
 		return (struct vm_decision){s->may_fence ? step : VM_STEP_NONE,

@@ -6,7 +6,7 @@
  * present situation only, so a missed event or a new master changes nothing.
  *
  * Invariants
- *   1. A machine leaves a silent host only with a proof that it does not run there (vm_leave.h).
+ *   1. A machine leaves a silent host only with a proof that it cannot write there (vm_leave.h).
  *   2. A stop is recorded only for a guest that ended in order while its host permitted it to run.
  *   3. A host whose kernel answers is not fenced before its permit is over.
  */
@@ -25,6 +25,7 @@ enum vm_observed {
 
 struct vm_situation {
 	bool ha, armed;
+	bool fast;             /* It is armed for fast fail-over, so permits do not matter. */
 	enum vm_wanted wanted; /* in the ledger */
 	bool presumed; /* It should run according to the reports. This stands in for UNKNOWN. */
 	bool locked;   /* An operation on it is open. */

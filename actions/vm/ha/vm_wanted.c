@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "actions/vm/definition/xml_walk.h"
+#include "actions/vm/replicas/fast_failover.h"
 
 #define MUTE_AFTER (15 * SECOND) /* A working node answers every second. */
 #define MEMO_LOST "lost"
@@ -58,7 +59,8 @@ bool vm_stopped_rows(CONTEXT, enum operation_state state, struct verb_changes *o
 	if (state == OPERATION_UNDONE && context->operation->state == OPERATION_CANCELLING &&
 	    memo_get(context->memo, "again", asked, sizeof asked))
 		verdict_why(why, STEP_OK, "the guest was asked to shut down, and may still do so");
-	return state != OPERATION_DONE || vm_want_rows(context, VM_WANTED_OFF, out);
+	return (state != OPERATION_DONE && !vm_node_was_lost(context)) ||
+	       vm_want_rows(context, VM_WANTED_OFF, out);
 }
 
 /* ---- former hosts ---- */
@@ -104,12 +106,29 @@ bool vm_node_is_mute(CONTEXT)
 	return context->unanswered >= MUTE_AFTER;
 }
 
+bool vm_takeover_is_unclaimed(CONTEXT, const struct vm_row *row)
+{
+	struct leave_note note = leave_read(context->memo);
+	return note.proof == LEAVE_REPLICA &&
+	       fast_takeover_is_pending(context->view, row, note.from);
+}
+
 /* Another node than its host cannot run the machine, so nothing has to be proven about it. */
 static bool is_lost(CONTEXT, node_id node, const struct vm_row *row)
 {
+	if (vm_node_is_mute(context) && vm_takeover_is_unclaimed(context, row))
+		return true;
 	if (view_known_as(context->view, row->node) == view_known_as(context->view, node))
-		return leave_is_sure(leave_proof_of_vm(context->view, row));
-	return leave_surely_off(context->view, node) || (vm_armed(row) && vm_node_is_mute(context));
+		return leave_is_sure(leave_proof_to_start(context->view, row));
+	return leave_surely_off(context->view, node) ||
+	       (vm_fails_over(row) && vm_node_is_mute(context));
+}
+
+static bool may_still_run(CONTEXT)
+{
+	struct step_why ignored;
+	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
+	return row != NULL && leave_proof_to_start(context->view, row) == LEAVE_REPLICA;
 }
 
 enum silence_action vm_silence(CONTEXT, node_id node, struct step_why *why)
@@ -119,15 +138,16 @@ enum silence_action vm_silence(CONTEXT, node_id node, struct step_why *why)
 	if (row == NULL || !is_lost(context, node, row))
 		return SILENCE_WAIT;
 	view_member_by_id(context->view, node, &member);
-	verdict_why(why, STEP_FAILED, "'%s' stopped answering, and the machine does not run there",
-	            member.name);
+	verdict_why(why, STEP_FAILED, "'%s' stopped answering, and the machine %s there",
+	            member.name, may_still_run(context) ? "cannot write" : "does not run");
 	memo_set(context->memo, MEMO_LOST, "y");
 	return SILENCE_FAIL;
 }
 
 enum silence_action vm_stop_silence(CONTEXT, node_id node, struct step_why *why)
 {
-	return vm_silence(context, node, why) == SILENCE_WAIT ? SILENCE_WAIT : SILENCE_SKIP;
+	enum silence_action action = vm_silence(context, node, why);
+	return action == SILENCE_WAIT || may_still_run(context) ? action : SILENCE_SKIP;
 }
 
 bool vm_node_was_lost(CONTEXT)

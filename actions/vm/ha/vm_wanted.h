@@ -38,6 +38,9 @@ enum silence_action vm_silence(CONTEXT, node_id node, struct step_why *why);
 enum silence_action vm_stop_silence(CONTEXT, node_id node, struct step_why *why);
 /* Did the operation end in that way? */
 bool vm_node_was_lost(CONTEXT);
+/* In a fast fail-over, the new host can start nothing before its claim, and cannot claim once the
+ * guest is placed back. */
+bool vm_takeover_is_unclaimed(CONTEXT, const struct vm_row *row);
 /* Has the node of the present leg left its orders unanswered for too long? */
 bool vm_node_is_mute(CONTEXT);
 

@@ -33,7 +33,7 @@ static struct plan_context with_confirmed(const struct plan_context *context)
 	struct plan_context result = *context;
 	const char *title = title_of(context);
 	confirmed[0] = '\0';
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
 		if (kept_is_confirmed(&kept, title))
 			memo_set(confirmed, kept.tag, "due");
 	}
@@ -56,7 +56,7 @@ static json_t *volume_removals(const struct plan_context *context, bool deleted)
 	struct volume_row volume;
 	struct engine_member node;
 	json_t *children = json_array();
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
 		if (!kept_is_confirmed(&kept, meant) || (kept.deleted[0] != '\0') != deleted)
 			continue;
 		for (uint32_t i = 0; i < kept.count; i++) {
@@ -103,7 +103,7 @@ static int try_removals(const struct plan_context *context, const json_t *remova
 /* For the audit log. */
 static void note_guest(const struct engine_view *view, const char *title, char *memo)
 {
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
 		if (kept_is_confirmed(&kept, title))
 			memo_set(memo, "guest", kept.owner);
 	}

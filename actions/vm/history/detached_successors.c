@@ -76,9 +76,8 @@ static void follow_later_records(const struct engine_view *view, const struct di
 {
 	static struct disk_list later; /* too large for the stack */
 	memcpy(later.tag, kept->tag, sizeof later.tag);
-	while (kept_next_in_order(view, &later)) {
-		for (uint32_t i = 0; i < later.count && strcmp(later.owner, kept->owner) == 0;
-		     i++) {
+	while (kept_next_in_order(view, kept->owner, &later)) {
+		for (uint32_t i = 0; i < later.count && !is_snapshot(&later); i++) {
 			if (leads_to(trace, later.disks[i].id, later.disks[i].from.path)) {
 				*trace = trace_of(&later, i);
 				break;

@@ -117,10 +117,11 @@ static bool find_owner(const struct engine_view *view, const char *tag, struct d
 	static struct disk_list record; /* too large for the stack */
 	struct registry_row row;
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_KEPT, &cursor, &row);) {
+		if (memmem(row.bytes.data, row.bytes.size, tag, strlen(tag)) == NULL)
+			continue;
 		say(out->record, sizeof out->record, "%.*s", (int)row.name.size,
 		    (const char *)row.name.data);
-		if (memmem(row.bytes.data, row.bytes.size, tag, strlen(tag)) == NULL ||
-		    !kept_find(view, out->record, &record))
+		if (!kept_find(view, out->record, &record))
 			continue;
 		for (uint32_t i = 0; i < record.count; i++) {
 			if (strcmp(state_tag_of(view, &record, i), tag) != 0 ||
@@ -204,7 +205,7 @@ static void tag_file(const struct plan_context *context, node_id node, struct di
 	static struct guest_state other;
 	const struct engine_view *view = context->view;
 	struct disk_location location;
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &record);) {
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, KEPT_TEXTS(end->path), &record);) {
 		if ((!end->shared && record.source != node) ||
 		    !state_of_record(view, &record, &other))
 			continue;

@@ -1,5 +1,5 @@
 /*
- * guest_state.h: what a migration, restore, revert or deletion keeps of a guest.
+ * guest_state.h: what a snapshot, migration, restore, revert or deletion keeps of a guest.
  *
  * A state is stored behind the list of its record (actions/storage/disk_kept.h), as JSON, a NUL and
  * the guest's row. It names every disk of that definition. The list has those that the record owns,
@@ -105,7 +105,8 @@ bool state_guest_name(const struct engine_view *view, const struct disk_list *re
 /* The guest with that name or UUID, or else the only former one with kept states. 0 or -errno. */
 int state_find_guest(const struct engine_view *view, const char *name, char uuid[VM_UUID_TEXT],
                      struct step_why *why);
-/* The record with that ID, if it is of a guest with that name or UUID. 0 or -errno. */
+/* The record with that ID or snapshot name, if it is of a guest with that name or UUID. 0 or
+ * -errno. */
 int state_find(const struct engine_view *view, const char *name, const char *id,
                struct disk_list *out, struct step_why *why);
 /* For `volume confirm TITLE`. `why` lists the choices. */

@@ -34,9 +34,10 @@ static bool reaches_all(const struct engine_view *view, const struct disk_list *
 	struct storage_row storage;
 	for (uint32_t i = 0; i < kept->count; i++) {
 		const struct disk_end *from = &kept->disks[i].from;
-		if (from->shared && !(storage_find(view, from->storage, &storage, NULL) &&
-		                      storage.shared && storage_on(&storage, host) &&
-		                      storage_reported(view, host, &storage).state == STORAGE_FINE))
+		if (from->shared &&
+		    !(storage_find(view, from->storage, &storage, NULL) && storage.shared &&
+		      !storage_is_replicated(&storage) && storage_on(&storage, host) &&
+		      storage_reported(view, host, &storage).state == STORAGE_FINE))
 			return false;
 	}
 	return true;
@@ -103,7 +104,7 @@ void kept_hand_over(const struct engine_view *view, node_id host, struct disk_li
 	kept->source = host;
 	for (uint32_t i = 0; i < kept->count; i++) {
 		if (!kept->disks[i].from.shared)
-			kept->disks[i].from =
+			kept->disks[i].from = kept->disks[i].to =
 			    (struct disk_end){.kind = DISK_DEVICE, .path = NO_SOURCE};
 	}
 	for (size_t i = 0; i < FIRMWARE_MAX; i++) {

@@ -23,7 +23,7 @@ static bool find_machine(const struct engine_view *view, struct kept_successor *
 /* Replaces `move` by the migration that took its new volume further. */
 static bool follow_move(const struct engine_view *view, struct disk_list *move)
 {
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &other);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &other);) {
 		if (strcmp(other.disks[0].from.tag, move->tag) == 0) {
 			*move = other;
 			return true;
@@ -79,9 +79,7 @@ static void follow_volume(const struct engine_view *view, struct disk_list *move
 	    !storage_find(view, volume.storage, &storage, NULL) ||
 	    !storage_volume_path(&storage, volume.name, end.path, sizeof end.path))
 		return;
-	end.kind = storage_has_group(storage.type) ? DISK_LVM
-	           : disk_path_is_device(end.path) ? DISK_DEVICE
-	                                           : DISK_FILE;
+	end.kind = storage_driver(&storage)->disk_kind;
 	move->disks[0].to = end;
 	move->target = kept_volume_host(view, &volume, &storage, move->target);
 }

@@ -9,6 +9,9 @@
  * `labels` has the drives that change: first one for each of the first returning disks, `repointed`
  * in all, and then those that are detached.
  *
+ * A snapshot's disks are first copied, and the copies return. Their list and a NUL then begin the
+ * blob, and the memo has REVERT_COPIES. A DRBD volume becomes a new resource.
+ *
  * Invariants
  *   1. The guest is off: its host has undefined it, or is proven to be off (vm_leave.h).
  *   2. No disk is deleted or replaced. The present state never expires.
@@ -22,6 +25,18 @@
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/vm_steps.h"
 
+#define REVERT_LEAVES_FIRMWARE                                                                     \
+	"its UEFI variables or TPM state do not return, because it had none yet or their host is " \
+	"gone"
+#define REVERT_COPIES "copies"
+
+/*
+ * Positions among the targets. If the guest was deleted or its host is dead, OLDER is the only
+ * host. READER is OLDER again, since a copy needs what an earlier leg has found. 2 is
+ * DRBD_DISKS_PEER.
+ */
+enum { NEWER, OLDER, READER = 3 };
+
 struct revert {
 	const struct plan_context *context;
 	struct step_why *why;
@@ -30,7 +45,7 @@ struct revert {
 	bool has_state, whole;
 	struct vm_place place; /* without a row if the guest was deleted */
 	struct vm_seen present;
-	struct disk_list leaving, returning;
+	struct disk_list leaving, returning, copies;
 	uint32_t repointed;
 	char labels[DISK_LABELS_SIZE], detached[DISK_LABELS_SIZE];
 	struct step_why remarks;
@@ -45,8 +60,16 @@ int revert_choose_disks(struct revert *r);
 void revert_other_name(const struct revert *r, const struct disk_end *end,
                        char out[VOLUME_TITLE_MAX + 1]);
 
+/* ---- revert_snapshot.c; both return 0 or -errno ---- */
+
+/* Adds the copy of a snapshot's disk, and makes that the disk which returns to `at->end`. */
+int revert_copy_disk(struct revert *r, struct state_disk *disk, struct disk_location *at);
+/* Adds the copies to a plan that is otherwise complete. */
+int revert_plan_copies(struct revert *r, struct operation_plan *out);
+
 /* ---- revert_plan.c ---- */
 
+bool revert_is_to_snapshot(const struct plan_context *context);
 int revert_plan(const struct plan_context *context, struct operation_plan *out,
                 struct step_why *why);
 /* `row` with the name and the drives of the memo. Valid until the next call. NULL: it does not fit.
@@ -54,7 +77,7 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *returning,
                               const char *memo);
 
-extern const struct verb verb_revert_workflow, verb_revert_state;
+extern const struct verb verb_revert_workflow, verb_revert_state, verb_revert_snapshot;
 
 /* ---- verb_revert_level6.c, for both ---- */
 
@@ -68,7 +91,6 @@ int revert_place_at(const struct plan_context *context, const struct engine_memb
 const char *revert_age(const struct plan_context *context, const struct disk_list *record);
 BUILD(revert_describe);
 JUDGE(revert_judge_off);
-BUILD(revert_observe_newer);
 JUDGE(revert_judge_newer);
 CHECK(revert_is_still_off);
 enum silence_action revert_silence(CONTEXT, node_id node, struct step_why *why);

@@ -13,7 +13,9 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/revert.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_checks.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -52,6 +54,11 @@ static bool is_everywhere(const struct disk_end *end)
 static bool is_renamed(const struct drive *drive)
 {
 	return strcmp(drive->location.path, drive->location.end.path) != 0;
+}
+
+static bool is_copied(const struct revert *r, const struct drive *drive)
+{
+	return snapshot_disk(&r->record, &r->state, drive->disk.label) != NULL;
 }
 
 /* Is that present disk at this path of the older host? */
@@ -359,14 +366,19 @@ static void choose_other_path(const struct revert *r, struct disk_end *end)
 		storage_volume_path(&storage, end->volume, end->path, sizeof end->path);
 		return;
 	}
+	const struct engine_view *view = r->context->view; /* A snapshot returns more than once. */
+	uint64_t number =
+	    is_snapshot(&r->record) ? view->applied(view->context) : kept_operation(&r->record);
 	const char *dot = strrchr(strrchr(old.path, '/'), '.'), *suffix = dot != NULL ? dot : "";
 	say(end->path, sizeof end->path, "%.*s-%llu%s", (int)(strlen(old.path) - strlen(suffix)),
-	    old.path, (unsigned long long)kept_operation(&r->record), suffix);
+	    old.path, (unsigned long long)number, suffix);
 }
 
 static int check_drive(struct revert *r, struct drive *drive)
 {
 	struct disk_end *end = &drive->location.end;
+	if (fast_admit_storage(r->context->view, r->place.row, end->storage, r->why) < 0)
+		return -EINVAL;
 	if (r->place.row != NULL && r->place.row->restart && !is_everywhere(end))
 		return REFUSE("on a local storage it could not fail over: essaim vm set %s --ha no",
 		              SHELL_WORD(r->place.row->name));
@@ -379,14 +391,15 @@ static int check_drive(struct revert *r, struct drive *drive)
 		                  : "");
 		return -EINVAL;
 	}
-	if (is_renamed(drive) && is_taken(r, drive)) {
+	if (is_renamed(drive) && !(is_copied(r, drive) && end->kind == DISK_DEVICE) &&
+	    is_taken(r, drive)) {
 		choose_other_path(r, end);
 		remark(r, "use the path", end->path, "because the former one is taken");
 	}
 	if ((drive->disk.flags & NEED_BACKING) && strcmp(end->path, drive->disk.end.path) != 0)
 		return REFUSE("its backing file %s must return to %s: rename what is there now",
 		              drive->location.path, drive->disk.end.path);
-	return 0;
+	return revert_copy_disk(r, &drive->disk, &drive->location);
 }
 
 /* ---- the lists ---- */
@@ -405,7 +418,8 @@ static int add_returning(struct revert *r, bool repointed)
 {
 	for (struct drive *drive = older.list; drive < older.list + older.count; drive++) {
 		bool backing = drive->disk.flags & NEED_BACKING;
-		if (repointed != ((!r->whole && !backing) ||
+		bool flattened = is_copied(r, drive) && drive->disk.end.qcow2;
+		if (repointed != ((!r->whole && !backing) || flattened ||
 		                  drive->location.end.qcow2 != drive->disk.end.qcow2 ||
 		                  strcmp(drive->location.end.path, drive->disk.end.path) != 0) ||
 		    (backing && drive->location.record[0] == '\0'))
@@ -450,7 +464,7 @@ static int check_other_guests(const struct revert *r)
 	for (struct drive *drive = older.list; drive < older.list + older.count; drive++) {
 		const struct vm_need need = {NEED_DISK, drive->disk.flags, drive->disk.label, ""};
 		struct disk_release *list = is_renamed(drive) ? &renamed : &release;
-		if (list->count < DISKS_MAX &&
+		if (list->count < DISKS_MAX && !is_copied(r, drive) &&
 		    (is_renamed(drive) ||
 		     (need_is_not_own(&need) == NULL && !is_attached(r, drive))))
 			list->disks[list->count++] = (struct released_disk){

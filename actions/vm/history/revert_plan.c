@@ -15,6 +15,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/history/revert.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "proto/text/shell.h"
@@ -62,9 +63,22 @@ static int choose_state(const struct plan_context *context, struct step_why *why
 	r->labels[0] = ',';
 	int status = id != NULL ? state_find(context->view, name, id, &r->record, why)
 	                        : find_latest(r, name);
+	if (status == 0)
+		snapshot_drop_lost(context->view, context->now_wall, &r->record);
 	r->has_state = status == 0 && state_of_record(context->view, &r->record, &r->state);
 	r->whole = r->has_state && (id != NULL || r->record.whole);
+	if (status == 0 && is_snapshot(&r->record) && !r->whole)
+		return REFUSE(-EINVAL, "that snapshot is incomplete: essaim vm history %s",
+		              SHELL_WORD(name));
 	return status;
+}
+
+bool revert_is_to_snapshot(const struct plan_context *context)
+{
+	struct step_why ignored;
+	const char *id = arguments_get(context->arguments, "to");
+	return id != NULL && snapshot_find(context->view, arguments_get(context->arguments, "name"),
+	                                   id, &revert.record, &ignored) == 0;
 }
 
 int revert_validate(const struct plan_context *context, struct step_why *why)
@@ -78,7 +92,7 @@ bool state_needs_its_host(const struct engine_view *view, const struct disk_list
                           const struct guest_state *state)
 {
 	bool local = false;
-	for (size_t i = 0; i < FIRMWARE_MAX; i++)
+	for (size_t i = 0; record->peer == 0 && i < FIRMWARE_MAX; i++)
 		local |=
 		    record->firmware[i][0] != '\0' && !disk_is_shared(view, record->firmware[i]);
 	for (uint32_t i = 0; i < state->count; i++)
@@ -98,6 +112,9 @@ static bool can_serve(const struct revert *r, const struct engine_member *host)
 	struct engine_member found;
 	struct storage_row storage;
 	struct step_why ignored;
+	if (is_snapshot(&r->record) &&
+	    !snapshot_is_on(r->context->view, &r->record, &r->state, host->id))
+		return false;
 	for (uint32_t i = 0; i < r->state.count; i++) {
 		if (!storage_find(r->context->view, r->state.disks[i].end.storage, &storage,
 		                  NULL) ||
@@ -111,7 +128,8 @@ static bool can_serve(const struct revert *r, const struct engine_member *host)
 static int choose_host(const struct revert *r, struct engine_member *out)
 {
 	const struct engine_view *view = r->context->view;
-	const node_id preferred[] = {r->record.source, r->place.node.id};
+	const node_id preferred[] = {is_snapshot(&r->record) ? r->place.node.id : r->record.source,
+	                             r->record.source, r->place.node.id};
 	bool portable = r->whole && !state_needs_its_host(view, &r->record, &r->state);
 	for (size_t i = 0; portable && i < sizeof preferred / sizeof preferred[0]; i++) {
 		if (view_member_by_id(view, preferred[i], out) && can_serve(r, out))
@@ -208,9 +226,7 @@ struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *
 		return NULL;
 	for (uint32_t i = 0; i < changes.count && i < memo_get_hex(memo, "repointed"); i++) {
 		const struct disk_end *end = &returning->disks[i].to;
-		changes.list[i].path = end->path;
-		changes.list[i].block = end->kind != DISK_FILE;
-		changes.list[i].qcow2 = end->qcow2;
+		disk_change_to(&changes.list[i], end);
 	}
 	if (strcmp(result.name, row->name) != 0)
 		result.definition = (struct bytes){
@@ -236,6 +252,7 @@ static void begin_lists(struct revert *r)
 	                                .keeps_volumes = r->whole || r->record.keeps_volumes};
 	r->returning = (struct disk_list){.source = host, .target = host, .whole = r->whole};
 	memcpy(r->leaving.owner, r->record.owner, sizeof r->leaving.owner);
+	memcpy(r->returning.snapshot, r->record.snapshot, sizeof r->returning.snapshot);
 	memcpy(r->returning.origin, r->record.tag, sizeof r->returning.origin);
 	for (size_t i = 0; i < FIRMWARE_MAX; i++) {
 		if (r->whole || (r->leaving.source != host &&
@@ -253,13 +270,14 @@ static bool store_list(const struct disk_list *list, struct operation_plan *out)
 	return size > 0 && disks_lock_groups(list, false, &out->locks);
 }
 
-/* A new ID tells Windows that its disks went back. A kept state returns once, so its tag is new. */
+/* A new ID tells Windows that its disks went back. Only a snapshot returns more than once. */
 static bool store_generation(const struct revert *r, struct operation_plan *out)
 {
 	char text[VM_UUID_TEXT];
 	struct vm_uuid id;
+	uint64_t salt = is_snapshot(&r->record) ? (uint64_t)r->context->now_wall : 0;
 	for (size_t i = 0; i < sizeof id.bytes; i++)
-		id.bytes[i] = (uint8_t)(text_hash(r->record.tag, i) >> 32);
+		id.bytes[i] = (uint8_t)(text_hash(r->record.tag, salt + i) >> 32);
 	vm_uuid_text(&id, text);
 	return view_level(r->context->view) < HISTORY_LEVEL || memo_set(out->memo, "genid", text);
 }
@@ -335,20 +353,32 @@ static int check_storages(const struct revert *r)
 	return 0;
 }
 
+/* libvirt makes these at the first start, and they are lost with their host. */
+static bool lacks_firmware(const struct revert *r)
+{
+	struct vm_needs needs;
+	vm_needs_written(r->state.guest.row.definition, &needs);
+	return (r->record.firmware[0][0] == '\0' && vm_needs_find(&needs, NEED_NVRAM, NULL)) ||
+	       (r->record.firmware[1][0] == '\0' && vm_needs_find(&needs, NEED_TPM, NULL));
+}
+
 static void describe_plan(const struct revert *r, const char *name, struct operation_plan *out)
 {
 	const char *age = revert_age(r->context, &r->record), *host = r->place.node.name;
 	unsigned long long id = kept_operation(&r->record);
+	char title[SNAPSHOT_NAME_SIZE + 16];
+	say(title, sizeof title, "state %llu", id);
+	if (is_snapshot(&r->record))
+		say(title, sizeof title, "snapshot '%s'", r->record.snapshot);
 	if (r->place.row == NULL)
-		say(out->told, sizeof out->told,
-		    "bring back '%s' on %s in the state %llu, which is %s old", name, host, id,
-		    age);
+		say(out->told, sizeof out->told, "bring back '%s' on %s in the %s, which is %s old",
+		    name, host, title, age);
 	else if (r->whole)
 		say(out->told, sizeof out->told,
-		    "return '%s' to the state %llu on %s, which is %s old and lacks everything "
+		    "return '%s' to the %s on %s, which is %s old and lacks everything "
 		    "that was "
 		    "written since; keep the present state",
-		    name, id, host, age);
+		    name, title, host, age);
 	else
 		say(out->told, sizeof out->told,
 		    "return '%s' to its disks on %s, which are %s old and lack everything that was "
@@ -358,6 +388,10 @@ static void describe_plan(const struct revert *r, const char *name, struct opera
 		say(out->told + strlen(out->told), sizeof out->told - strlen(out->told),
 		    "; drop the old definition, which --to %llu would bring back too", id);
 	say_more(out->told, sizeof out->told, r->remarks.text);
+	if (!is_snapshot(&r->record) || !lacks_firmware(r))
+		return;
+	say_more(out->told, sizeof out->told, REVERT_LEAVES_FIRMWARE);
+	memo_set(out->memo, "leaves_firmware", "yes");
 }
 
 int revert_plan(const struct plan_context *context, struct operation_plan *out,
@@ -390,7 +424,10 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 		return REFUSE(-EFBIG, "its definition and the names of its disks exceed the limit "
 		                      "of 56 KiB: essaim help vm detach");
 	why->text[0] = '\0';
-	return plan_state_volume(r, reverted, out);
+	if (!is_snapshot(&r->record))
+		return plan_state_volume(r, reverted, out);
+	status = plan_state_volume(r, row, out); /* The new DRBD volumes do not exist yet. */
+	return status != 0 ? status : revert_plan_copies(r, out);
 }
 
 /* ---- volumes that `vm delete` has renamed ---- */
@@ -429,7 +466,7 @@ static json_t *list_renames(const struct plan_context *context)
 	bool whole = view_level(context->view) >= HISTORY_LEVEL &&
 	             revert_plan(context, &trial, &ignored) == 0 && revert.whole;
 	revert.why = NULL;
-	for (uint32_t cursor = 0; whole && kept_next(context->view, &cursor, &record);) {
+	for (uint32_t cursor = 0; whole && kept_next_plain(context->view, &cursor, &record);) {
 		for (uint32_t i = 0; record.deleted[0] != '\0' && i < record.count; i++) {
 			if (!kept_volume_find(context->view, &record, i, &volume) ||
 			    !is_needed(&revert, &record, &volume))

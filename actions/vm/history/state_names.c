@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/snapshot.h"
 #include "proto/text/shell.h"
 
 static struct guest_state state; /* Both are large, and used for the length of one call. */
@@ -38,7 +39,7 @@ static bool is_of(const struct engine_view *view, const struct disk_list *record
 int state_find_guest(const struct engine_view *view, const char *name, char uuid[VM_UUID_TEXT],
                      struct step_why *why)
 {
-	char command[VM_UUID_TEXT + 32];
+	char command[VM_UUID_TEXT + 32], owner[VM_UUID_TEXT] = "";
 	struct vm_uuid given;
 	if (vm_find(view, name, &state.guest, NULL) ||
 	    (vm_uuid_parse(name, &given) && vm_find_by_uuid(view, &given, &state.guest))) {
@@ -47,7 +48,10 @@ int state_find_guest(const struct engine_view *view, const char *name, char uuid
 	}
 	json_t *found = json_object();
 	why->text[0] = '\0';
-	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
+	if (vm_uuid_parse(name, &given))
+		vm_uuid_text(&given, owner);
+	for (uint32_t cursor = 0; kept_next_about(
+		 view, &cursor, KEPT_TEXTS(name, owner[0] != '\0' ? owner : NULL), &kept);) {
 		if (json_object_get(found, kept.owner) != NULL || !is_of(view, &kept, name))
 			continue;
 		json_object_set_new(found, kept.owner, json_true());
@@ -64,14 +68,18 @@ int state_find_guest(const struct engine_view *view, const char *name, char uuid
 int state_find(const struct engine_view *view, const char *name, const char *id,
                struct disk_list *out, struct step_why *why)
 {
-	char uuid[VM_UUID_TEXT];
-	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
+	char uuid[VM_UUID_TEXT], tag[VOLUME_TAG_MAX + 1];
+	kept_tag_prefix(id, tag);
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, KEPT_TEXTS(tag), out);) {
 		if (kept_is_of_operation(out, id) && is_of(view, out, name))
 			return 0;
 	}
-	if (state_find_guest(view, name, uuid, why) != -ENOENT)
+	int status = state_find_guest(view, name, uuid, why);
+	if (status == 0 && snapshot_named(view, uuid, id, out))
+		return 0;
+	if (status == 0)
 		verdict_why(why, STEP_FAILED,
-		            "'%s' has no kept state '%.60s': essaim vm history %s", name, id,
+		            "'%s' has no kept state '%.100s': essaim vm history %s", name, id,
 		            SHELL_WORD(name));
 	return -ENOENT;
 }
@@ -85,7 +93,7 @@ static bool names_several(const struct engine_view *view, const char *title, str
 	struct vm_uuid uuid;
 	verdict_why(why, STEP_FAILED, "several %s were called '%.170s'",
 	            strchr(title, '/') != NULL ? "volumes" : "deleted machines", title);
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
 		if (!kept_is_meant(&kept, title))
 			continue;
 		bool of_guest = vm_uuid_parse(kept.owner, &uuid);
@@ -107,7 +115,9 @@ bool kept_title_is_ambiguous(const struct engine_view *view, const char *title,
                              struct step_why *why)
 {
 	char of_machine[DISK_OWNER_SIZE] = "", of_operation[VOLUME_TAG_MAX + 1] = "";
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
+		if (is_snapshot(&kept))
+			continue;
 		if (strcmp(title, kept_deleted_name(&kept)) == 0)
 			say(of_machine, sizeof of_machine, "%s", kept.owner);
 		else if (kept_is_of_operation(&kept, title))

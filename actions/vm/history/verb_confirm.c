@@ -313,8 +313,17 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	            "no old disks of '%.170s' are kept: essaim volume kept lists all that are",
 	            subject);
 	say(out->subject, sizeof out->subject, "%s", subject);
+	char tag[VOLUME_TAG_MAX + 1];
+	kept_tag_prefix(title, tag);
+	for (uint32_t cursor = 0;
+	     kept_next_about(context->view, &cursor, KEPT_TEXTS(tag), &kept);) {
+		if (is_snapshot(&kept) && kept_is_of_operation(&kept, title))
+			verdict_why(why, STEP_FAILED,
+			            "that is the snapshot '%s': essaim vm remove-snapshot %s %s",
+			            kept.snapshot, kept.owner, title);
+	}
 	/* A state needs only disks that it or a later one owns. */
-	for (kept.tag[0] = '\0'; kept_next_in_order(context->view, &kept);) {
+	for (kept.tag[0] = '\0'; kept_next_in_order(context->view, NULL, &kept);) {
 		if (!kept_is_meant(&kept, title))
 			continue;
 		if (!kept_is_confirmed(&kept, title)) {
@@ -394,7 +403,7 @@ static void reduce_as_planned(CONTEXT)
 
 static bool next_due(CONTEXT)
 {
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
 		reduce_as_planned(context);
 		if (kept.source == context->self && volume_memo_is(context, kept.tag, "due"))
 			return true;
@@ -461,7 +470,7 @@ static CHECK(any_due)
 
 static BUILD(delete_next)
 {
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
 		char tag[VOLUME_TAG_MAX + 1];
 		reduce_as_planned(context);
 		if (memo_get(context->memo, "deleting", tag, sizeof tag) &&
@@ -516,8 +525,8 @@ static void report_absent(CONTEXT, struct step_why *why)
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
-	for (uint32_t cursor = 0;
-	     !out->more && state != OPERATION_UNDONE && kept_next(context->view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; !out->more && state != OPERATION_UNDONE &&
+	                          kept_next_plain(context->view, &cursor, &kept);) {
 		if (volume_memo_is(context, kept.tag, "gone"))
 			out->more = !drop_record(context, out, why);
 		else if (kept_state(context->view, kept.tag).size > 0 &&

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/revert.h"
@@ -11,18 +12,46 @@
 #include "actions/vm/vm_activation.h"
 #include "proto/text/shell.h"
 
-/* Positions among the targets. If the guest was deleted or its host is dead, OLDER is the only one.
- */
-enum { NEWER, OLDER };
-
 /* All are large, and used for the length of one call. */
-static struct disk_list leaving, returning, record;
+static struct disk_list copies, leaving, returning, record;
 static struct guest_state kept;
+
+/* NULL: it is not there. */
+static struct disk_copy *returning_copy(uint32_t index)
+{
+	for (uint32_t i = 0; i < returning.count; i++) {
+		if (strcmp(returning.disks[i].from.path, copies.disks[index].to.path) == 0)
+			return &returning.disks[i];
+	}
+	return NULL;
+}
+
+static bool read_lists(CONTEXT)
+{
+	if (!volume_memo_is(context, REVERT_COPIES, "yes"))
+		return disks_of(context, &leaving) &&
+		       disk_list_decode(disks_blob_rest(context), &returning);
+	struct bytes rest = disks_blob_rest(context);
+	size_t first = rest.size == 0 ? 0 : strnlen((const char *)rest.data, rest.size);
+	if (first == rest.size || !disk_list_decode(rest, &leaving) ||
+	    !disk_list_decode((struct bytes){rest.data + first + 1, rest.size - first - 1},
+	                      &returning) ||
+	    !disks_of(context, &copies))
+		return false;
+	memcpy(leaving.tag, copies.tag, sizeof leaving.tag);
+	leaving.move = leaving.move && !volume_memo_is(context, DISKS_SOURCES_STAY, "yes");
+	for (uint32_t i = 0; i < copies.count; i++) {
+		struct disk_copy *disk = returning_copy(i);
+		if (disk == NULL)
+			return false;
+		disk_tag(&copies, i, disk->to.tag);
+	}
+	return true;
+}
 
 static bool load(CONTEXT, struct step_why *why)
 {
-	if (disks_of(context, &leaving) && disk_list_decode(disks_blob_rest(context), &returning) &&
-	    kept_find(context->view, returning.origin, &record)) {
+	if (read_lists(context) && kept_find(context->view, returning.origin, &record)) {
 		memcpy(returning.tag, leaving.tag, sizeof returning.tag);
 		return true;
 	}
@@ -63,6 +92,18 @@ static bool call_newer(CONTEXT, const char *word, struct command_line *out, stru
 		return false;
 	leaving.count = leaving.move ? leaving.count : 0;
 	return disks_call(&leaving, word, out);
+}
+
+static CHECK(newer_disks_leave)
+{
+	if (!load(context, why))
+		return STEP_WAIT;
+	return leaving.move && leaving.count > 0 ? STEP_OK : STEP_SKIP;
+}
+
+static BUILD(observe_newer)
+{
+	return call_newer(context, "observe", out, why);
 }
 
 static BUILD(keep_newer)
@@ -204,36 +245,62 @@ static BUILD(delete_copies)
 	return disks_call(&record, "delete", out);
 }
 
+/* They have their final names by now. */
+static BUILD(release_copies)
+{
+	if (!load(context, why))
+		return false;
+	for (uint32_t i = 0; i < copies.count; i++) {
+		const struct disk_copy *disk = returning_copy(i);
+		if (disk != NULL)
+			copies.disks[i].to = disk->to;
+	}
+	return disks_call(&copies, "release", out);
+}
+
 /* clang-format off */
 #define STEP(title, host, ...) {.name = (title), .where = (host), .timeout = CHANGING, __VA_ARGS__}
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
+#define EXCHANGE_STATES \
+	STEP("find the old disks", OLDER, .check = folders_ready, .act = {observe_older, disks_done}, LOOKS), \
+	STEP("check that it is not defined", OLDER, .check = if_deleted, .act = {vm_show, is_undefined}, LOOKS), \
+	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {revert_describe, is_as_planned}, LOOKS), \
+	STEP("find the newer disks", NEWER, .check = newer_disks_leave, .act = {observe_newer, revert_judge_newer}, LOOKS), \
+	STEP("promote its present state volume", NEWER, .check = overwrites_state_volume, .act = {vm_promote_state, drbd_call_done}, \
+	     .undo = {vm_demote, vm_replicas_released}, .repeatable = true), \
+	STEP("load its present UEFI variables and TPM state", NEWER, .check = overwrites_state_volume, .act = {vm_attach_state, vm_did}, \
+	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true), \
+	DEACTIVATE_VOLUMES(NEWER), \
+	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten}, \
+	     .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}), \
+	STEP("keep the present state", NEWER, .check = vm_leaves, .act = {keep_newer, disks_done}, .undo = {restore_newer, disks_done}, \
+	     .resumable = true), \
+	STEP("remove an earlier definition", OLDER, .act = {vm_forget, vm_forgotten}, LOOKS), \
+	STEP("promote its state volume", OLDER, .check = has_state_volume, .act = {promote_state, drbd_call_done}, \
+	     .undo = {demote_state, vm_replicas_released}, .repeatable = true), \
+	STEP("load its UEFI variables and TPM state", OLDER, .check = has_state_volume, .act = {attach_state, vm_did}, \
+	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true), \
+	STEP("bring back the old disks", OLDER, .act = {recover, disks_done}, .undo = {unrecover, disks_done}, .resumable = true), \
+	STEP("replicate its UEFI variables and TPM state", OLDER, .check = has_state_volume, .act = {save_state, vm_did}, LOOKS), \
+	STEP("define it with the old disks", OLDER, .act = {define_older, vm_did}, .probe = {vm_show, vm_is_made}, \
+	     .undo = {vm_forget, vm_forgotten}), \
+	STEP("commit", OLDER, .check = may_commit, .pivot = true, .harmless = true, .cancellable = true), \
+	STEP("close its state volume", OLDER, .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS), \
+	STEP("demote its state volume", OLDER, .check = has_state_volume, .act = {demote_state, vm_replicas_released}, LOOKS)
+
+static const struct verb_step snapshot_steps[] = {
+	DISKS_INSPECT(READER),
+	DRBD_CREATE_TARGETS(OLDER),
+	DISKS_CREATE(OLDER),
+	DISKS_COPY(OLDER),
+	DRBD_CLOSE_STEP(OLDER),
+	EXCHANGE_STATES,
+	STEP("finish the new disks", OLDER, .act = {release_copies, disks_done}, .optional = true, LOOKS),
+};
+
 static const struct verb_step steps[] = {
-	STEP("find the old disks", OLDER, .check = folders_ready, .act = {observe_older, disks_done}, LOOKS),
-	STEP("check that it is not defined", OLDER, .check = if_deleted, .act = {vm_show, is_undefined}, LOOKS),
-	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {revert_describe, is_as_planned}, LOOKS),
-	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {revert_observe_newer, revert_judge_newer}, LOOKS),
-	STEP("promote its present state volume", NEWER, .check = overwrites_state_volume, .act = {vm_promote_state, drbd_call_done},
-	     .undo = {vm_demote, vm_replicas_released}, .repeatable = true),
-	STEP("load its present UEFI variables and TPM state", NEWER, .check = overwrites_state_volume, .act = {vm_attach_state, vm_did},
-	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true),
-	DEACTIVATE_VOLUMES(NEWER),
-	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten},
-	     .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}),
-	STEP("keep the present state", NEWER, .check = vm_leaves, .act = {keep_newer, disks_done}, .undo = {restore_newer, disks_done},
-	     .resumable = true),
-	STEP("remove an earlier definition", OLDER, .act = {vm_forget, vm_forgotten}, LOOKS),
-	STEP("promote its state volume", OLDER, .check = has_state_volume, .act = {promote_state, drbd_call_done},
-	     .undo = {demote_state, vm_replicas_released}, .repeatable = true),
-	STEP("load its UEFI variables and TPM state", OLDER, .check = has_state_volume, .act = {attach_state, vm_did},
-	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true),
-	STEP("bring back the old disks", OLDER, .act = {recover, disks_done}, .undo = {unrecover, disks_done}, .resumable = true),
-	STEP("replicate its UEFI variables and TPM state", OLDER, .check = has_state_volume, .act = {save_state, vm_did}, LOOKS),
-	STEP("define it with the old disks", OLDER, .act = {define_older, vm_did}, .probe = {vm_show, vm_is_made},
-	     .undo = {vm_forget, vm_forgotten}),
-	STEP("commit", OLDER, .check = may_commit, .pivot = true, .harmless = true, .cancellable = true),
-	STEP("close its state volume", OLDER, .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS),
-	STEP("demote its state volume", OLDER, .check = has_state_volume, .act = {demote_state, vm_replicas_released}, LOOKS),
+	EXCHANGE_STATES,
 	STEP("delete the spare copies", OLDER, .act = {delete_copies, disks_done}, .optional = true, LOOKS),
 };
 /* clang-format on */
@@ -340,11 +407,16 @@ static bool update_other_record(CONTEXT, struct verb_changes *out)
 {
 	const struct engine_view *view = context->view;
 	static struct disk_list other; /* too large for the stack */
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &other);) {
+	const char *texts[DISKS_MAX + 1] = {NULL};
+	for (uint32_t i = 0; i < returning.count; i++)
+		texts[i] = returning.disks[i].to.tag;
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, texts, &other);) {
 		bool has_state = state_of_record(view, &other, &kept),
 		     changed = keep_for_good(context, &other);
 		kept.count = has_state ? kept.count : 0;
-		for (uint32_t i = 0; i < returning.count && strcmp(other.tag, record.tag) != 0; i++)
+		for (uint32_t i = 0; i < returning.count &&
+		                     (is_snapshot(&other) || strcmp(other.tag, record.tag) != 0);
+		     i++)
 			changed |= returning.disks[i].to.tag[0] != '\0' &&
 			           follow_disk(view, &returning.disks[i].to, &other);
 		if (changed && !has_state && !kept_has_disks(&other))
@@ -361,8 +433,11 @@ static bool update_other_record(CONTEXT, struct verb_changes *out)
 static void describe_outcome(CONTEXT, const struct vm_row *row, struct step_why *why)
 {
 	struct step_why line;
-	verdict_why(why, STEP_OK, "it is off, and has its old %s again: essaim vm start %s",
-	            leaving.whole ? "state" : "disks", SHELL_WORD(row->name));
+	verdict_why(why, STEP_OK, "it is off, and has its old %s again: essaim vm %s %s",
+	            leaving.whole ? "state" : "disks", row->is_template ? "show" : "start",
+	            SHELL_WORD(row->name));
+	if (volume_memo_is(context, "leaves_firmware", "yes"))
+		say_more(why->text, sizeof why->text, REVERT_LEAVES_FIRMWARE);
 	verdict_why(&line, STEP_OK,
 	            "the newer state is kept and does not expire; to return to it: essaim vm "
 	            "revert %s --to %llu",
@@ -387,20 +462,25 @@ static bool place_guest(CONTEXT, struct verb_changes *out, struct step_why *why)
 		return false;
 	node_id host = view_known_as(context->view, reverted->node);
 	if (was_deleted(context) || row->node != host)
-		row->armed = 0;
+		vm_disarm(row);
 	if (row->node != host)
 		vm_row_move(context->view, row, host);
 	row->definition = reverted->definition;
 	row->home = 0;
 	vm_want(context->view, row, VM_WANTED_OFF);
 	describe_outcome(context, row, why);
-	return kept_change(out, &record, true) && vm_change(out, row, false, version);
+	return (is_snapshot(&record) || kept_change(out, &record, true)) &&
+	       vm_change(out, row, false, version);
 }
 
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
-	if (!memo_is_committed(context->memo))
+	bool committed = memo_is_committed(context->memo);
+	if (!drbd_build_rows(context, committed ? OPERATION_DONE : state, out, why))
+		return false;
+	out->more = out->more || (committed && out->count > 0);
+	if (!committed || out->more)
 		return true;
 	if (!load(context, why))
 		return false;
@@ -427,6 +507,20 @@ const struct verb verb_revert_state = {
     .steps = steps,
     .step_count = sizeof steps / sizeof steps[0],
     .plan = revert_plan,
+    .rows = rows,
+    .silence = revert_silence,
+};
+
+const struct verb verb_revert_snapshot = {
+    .noun = "vm",
+    .verb = "revert",
+    .variant = "snapshot",
+    .applies = revert_is_to_snapshot,
+    .level = HISTORY_LEVEL,
+    .steps = snapshot_steps,
+    .step_count = sizeof snapshot_steps / sizeof snapshot_steps[0],
+    .plan = revert_plan,
+    .leg_rows = drbd_disks_reserve,
     .rows = rows,
     .silence = revert_silence,
 };

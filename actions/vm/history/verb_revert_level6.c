@@ -28,9 +28,6 @@
 
 #define REFUSE(...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), -EINVAL)
 
-/* Positions among the targets. If the newer host is dead, the older one is the only target. */
-enum { NEWER, OLDER };
-
 static struct disk_list kept, reverse; /* large, and used for the length of one call */
 
 /* ---- the older definition ---- */
@@ -336,7 +333,7 @@ JUDGE(revert_judge_off)
 	return vm_must_be_off(context, why);
 }
 
-BUILD(revert_observe_newer)
+static BUILD(observe_newer)
 {
 	verdict_why(why, STEP_FAILED, "this node's ledger is behind");
 	return disks_of(context, &reverse) && disks_call(&reverse, "observe", out);
@@ -420,7 +417,7 @@ CHECK(revert_is_still_off)
 static const struct verb_step steps[] = {
 	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {revert_describe, revert_judge_off}, LOOKS),
 	STEP("wait until its definition is recorded", NEWER, .check = vm_edits_are_recorded, LOOKS),
-	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {revert_observe_newer, revert_judge_newer}, LOOKS),
+	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {observe_newer, revert_judge_newer}, LOOKS),
 	DEACTIVATE_VOLUMES(NEWER),
 	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten},
 	     .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}),
@@ -508,4 +505,5 @@ const struct verb verb_vm_revert = {
     .plan = plan,
     .rows = rows,
     .silence = revert_silence,
+    .far_end = disks_far_end,
 };

@@ -8,6 +8,7 @@
  *     migration_local      the steps for disks that move within one host
  *     migration_snapshots  libvirt's snapshots in an offline migration
  *     migration_placement  the master's part: rows, and hosts that do not answer
+ *     verb_vm_hand_over    the placement of a guest on DRBD, during its pause
  *     verb_vm_migrate      the order of the steps
  *
  * The memo holds what that of `vm start --on` does, the flags below, and

@@ -32,12 +32,19 @@ static bool was_paused(CONTEXT)
 	return vm_runs(context, &ignored) == STEP_SKIP;
 }
 
-/* WORD UUID TAG. The tag tells this migration's record on the source from an earlier one. */
+const char *live_tag(const struct operation_row *migration, char out[LIVE_TAG_SIZE])
+{
+	say(out, LIVE_TAG_SIZE, "%llu.%lld", (unsigned long long)migration->number,
+	    (long long)migration->asked_wall);
+	return out;
+}
+
+/* WORD UUID TAG */
 static bool ask_tagged(CONTEXT, const char *word, struct command_line *out)
 {
+	char tag[LIVE_TAG_SIZE];
 	bool built = vm_ask_driver(context, word, out);
-	command_word(out, "%llu.%lld", (unsigned long long)context->operation->number,
-	             (long long)context->operation->asked_wall);
+	command_word(out, "%s", live_tag(context->operation, tag));
 	return built;
 }
 
@@ -96,6 +103,16 @@ CHECK(live_first_attempt)
 	return STEP_OK;
 }
 
+/* DRBD's fencing follows the placement, so such a guest waits until that is committed. */
+static const char *after_transfer(CONTEXT, struct step_why *why)
+{
+	if (was_paused(context))
+		return "hold";
+	if (vm_has_replicas(context, why) == STEP_SKIP)
+		return "resume";
+	return view_level(context->view) >= HAND_OVER_LEVEL ? "place" : "hold";
+}
+
 BUILD(live_transfer)
 {
 	char devices[MIGRATION_HASH_SIZE];
@@ -106,17 +123,14 @@ BUILD(live_transfer)
 	out->program = PROGRAM_VIRT_MIGRATE;
 	command_word(out, "%016llx", (unsigned long long)list->target);
 	command_word(out, "%llu", (unsigned long long)list->rate_bytes);
-	/* DRBD's fencing follows the placement, so such a guest waits until that is committed. */
-	command_word(out, was_paused(context) || vm_has_replicas(context, why) != STEP_SKIP
-	                      ? "hold"
-	                      : "resume");
+	command_word(out, "%s", after_transfer(context, why));
 	command_word(out, "%016llx", (unsigned long long)memo_get_hex(context->memo, "digest"));
 	migration_devices_hash(context->memo, devices);
 	command_word(out, "%s", devices);
 	for (uint32_t i = 0; i < changes.count; i++) {
 		const struct disk_change *disk = &changes.list[i];
 		command_word(out, "%s", disk->label);
-		command_word(out, disk->block ? "block" : "file");
+		command_word(out, "%s", disk_change_kind(disk));
 		command_word(out, disk->qcow2 ? "qcow2" : "raw");
 		command_word(out, disks_is_empty(context, list, i) ? "thin" : "full");
 		command_word(out, "%s", disk->path);
@@ -173,7 +187,8 @@ JUDGE(live_judge_source)
 		    "waiting for libvirt on the source to say how the transfer ended");
 	if (strstr((const char *)result->out.data, "\npaused") != NULL) /* by virsh, meanwhile */
 		memo_set(context->memo, "state", vm_state_name(VM_PAUSED));
-	if (target_is_outdated(context)) { /* it was held paused, so it can still be discarded */
+	/* The guest is still paused, unless `vm hand-over` was granted, which overrules this. */
+	if (target_is_outdated(context)) {
 		enum source_state source = migration_source(context->memo);
 		bool alive = source == SOURCE_RUNNING || source == SOURCE_FROZEN;
 		memo_set(context->memo, "source",

@@ -9,6 +9,14 @@
 
 #include "actions/vm/migration/migration_steps.h"
 
+#define HAND_OVER_LEVEL 7
+#define LIVE_TAG_SIZE 48
+
+extern const struct verb verb_vm_hand_over;
+
+/* The tag tells this migration's record on the source from an earlier one. Returns `out`. */
+const char *live_tag(const struct operation_row *migration, char out[LIVE_TAG_SIZE]);
+
 bool live_far_end(CONTEXT, node_id peer, const char *name, struct command_line *out,
                   struct step_why *why);
 

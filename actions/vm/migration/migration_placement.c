@@ -3,6 +3,9 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/migration/migration_live.h"
+#include "actions/vm/replicas/fast_failover.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
 
 #define CONTAINER_PATIENCE                                                                         \
 	(60 * SECOND) /* A restart of the target's daemon keeps the first copy. */
@@ -39,8 +42,35 @@ static bool place(CONTEXT, node_id node, struct verb_changes *out, struct step_w
 	row->armed = vm_armed(row) ? node : 0;
 	vm_row_move(context->view, row, node);
 	row->home = home_after(context, node);
-	return (row->armed == 0 || vm_note_new_host(context->view, row, out)) &&
+	return (!vm_fails_over(row) || vm_note_new_host(context->view, row, out)) &&
 	       vm_change(out, row, false, version);
+}
+
+/* The resources of a guest that waits, paused, for its placement on the target. NULL: it does not.
+ */
+static const struct vm_replicas *replicas_of_held_guest(CONTEXT, struct step_why *why)
+{
+	struct step_context on_source = *context;
+	on_source.self = source_of(context);
+	if (view_level(context->view) < HAND_OVER_LEVEL ||
+	    migration_source(context->memo) != SOURCE_MIGRATED ||
+	    vm_has_replicas(&on_source, why) == STEP_SKIP)
+		return NULL;
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	return row != NULL && row->node == source_of(context) ? vm_replicas_of(context->view, row)
+	                                                      : NULL;
+}
+
+/* The source may have released the guest before its ledger showed that the target is outdated. */
+static bool place_on_target(CONTEXT, struct verb_changes *out, struct step_why *why)
+{
+	const struct vm_replicas *held = replicas_of_held_guest(context, why);
+	if (held == NULL || !vm_replicas_outdated_on(context->view, held, target_of(context)))
+		return place(context, target_of(context), out, why);
+	verdict_why(why, STEP_FAILED, "the target's copy is outdated");
+	return memo_set(context->memo, "source", source_state_name(SOURCE_ABSENT)) &&
+	       memo_set(context->memo, MIGRATION_RELEASED, "no") &&
+	       memo_set(context->memo, MEMO_COMMITTED, "0");
 }
 
 bool migration_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
@@ -48,7 +78,7 @@ bool migration_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
 	if (context->operation->undoing)
 		return place(context, source_of(context), out, why);
 	if (migration_has(context->memo, MIGRATION_RELEASED))
-		return place(context, target_of(context), out, why);
+		return place_on_target(context, out, why);
 	if (migration_source(context->memo) == SOURCE_DEAD)
 		return migration_has(context->memo, MIGRATION_PREPARED);
 	return drbd_disks_reserve(context, out, why);
@@ -101,7 +131,11 @@ static bool is_lost(CONTEXT, node_id node)
 	bool needs_permits =
 	    node == source_of(context) || migration_has(context->memo, MIGRATION_GUARDED);
 	bool silent = is_unreachable(context, node) || vm_node_is_mute(context);
-	return row != NULL && vm_armed(row) && (needs_permits || silent) &&
+	/* A fast guest executes only where it is placed, and `vm start` deals with that instance.
+	 */
+	if (row != NULL && row->fast_armed && row->node == node)
+		return leave_proof_to_start(view, row) == LEAVE_REPLICA;
+	return row != NULL && vm_fails_over(row) && (needs_permits || silent) &&
 	       view->permit_wait != NULL && view->permit_wait(view->context, node) == 0;
 }
 

@@ -1,5 +1,7 @@
 #include "actions/vm/migration/migration_plan.h"
 #include "actions/vm/disk_writers.h"
+#include "actions/vm/history/snapshot.h"
+#include "actions/vm/replicas/fast_failover.h"
 
 #include <errno.h>
 #include <string.h>
@@ -220,6 +222,9 @@ static int copy_disk(struct planner *p, const struct vm_need *need, const char *
 	                               .storage = storage,
 	                               .to_format = given(p->context, "format")};
 	int r = disks_add(p->context->view, &p->disks, &request, p->why);
+	if (r == 0)
+		r = fast_admit_storage(p->context->view, row,
+		                       p->disks.disks[p->disks.count - 1].to.storage, p->why);
 	if (r < 0)
 		return r;
 	if (vm_armed(row) && !p->disks.disks[p->disks.count - 1].to.shared)
@@ -381,6 +386,20 @@ static int refuse_writers(const struct planner *p)
 	return r;
 }
 
+/* An evacuation must not stop for them, and nothing is lost. */
+static void object_to_snapshots(const struct planner *p, struct operation_plan *out)
+{
+	struct step_why left = {""};
+	if (snapshots_say_left(p->context->view, p->disks.owner, p->disks.source, p->disks.target,
+	                       left.text) == 0)
+		return;
+	say_more(out->told, sizeof out->told, left.text);
+	if (given(p->context, LEAVE_SNAPSHOTS_KEY) == NULL &&
+	    given(p->context, "evacuates") == NULL && given(p->context, "restores") == NULL)
+		step_why_more(p->why, "", "%s; to migrate it anyway, add --leave-snapshots",
+		              left.text);
+}
+
 int migration_plan(const struct plan_context *context, struct operation_plan *out,
                    struct step_why *why)
 {
@@ -437,5 +456,6 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	placement_warn(context->view, row, p.place.node.id, out);
 	vm_object_to_migration(context, &p.place, &p.vm, why);
 	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
+	object_to_snapshots(&p, out);
 	return why->text[0] == '\0' ? 0 : -EBUSY;
 }

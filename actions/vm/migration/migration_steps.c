@@ -4,6 +4,7 @@
 
 #include "actions/programs.h"
 #include "actions/storage/disk_steps.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/network/vlan.h"
 #include "proto/text/shell.h"
@@ -30,9 +31,7 @@ bool migration_disk_changes(CONTEXT, bool old, struct disk_changes *out)
 		return false;
 	for (uint32_t i = 0; i < list.count; i++) {
 		const struct disk_end *end = old ? &list.disks[i].from : &list.disks[i].to;
-		out->list[i].path = end->path;
-		out->list[i].block = end->kind != DISK_FILE;
-		out->list[i].qcow2 = end->qcow2;
+		disk_change_to(&out->list[i], end);
 	}
 	return true;
 }
@@ -49,7 +48,7 @@ bool migration_disk_words(CONTEXT, bool old, struct command_line *out)
 		return false;
 	for (const struct disk_change *disk = disks.list; disk < disks.list + disks.count; disk++) {
 		command_word(out, "%s", disk->label);
-		command_word(out, disk->block ? "block" : "file");
+		command_word(out, "%s", disk_change_kind(disk));
 		command_word(out, disk->qcow2 ? "qcow2" : "raw");
 		command_word(out, "%s", disk->path);
 	}
@@ -91,6 +90,7 @@ void migration_say_kept(CONTEXT, struct step_why *why)
 		            list.source != list.target ? " on the source" : "",
 		            (unsigned long long)context->operation->number);
 	say_more(why->text, sizeof why->text, devices.text);
+	snapshots_say_left(context->view, list.owner, list.source, list.target, why->text);
 }
 
 CHECK(migration_ledger_follows)

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/history/snapshot.h"
 #include "proto/text/arguments.h"
 #include "proto/text/shell.h"
 #include "actions/vm/ha/host_rows.h"
@@ -64,6 +65,7 @@ static int plan_migration(const struct plan_context *context, const char *name, 
 		arguments_add(&arguments, "shutdown", "yes");
 	memset(&plan, 0, offsetof(struct operation_plan, blob));
 	plan_revised(context, &plan);
+	arguments_add(&arguments, LEAVE_SNAPSHOTS_KEY, "yes");
 	return migration_plan(&migrate, &plan, why);
 }
 

@@ -5,6 +5,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/verbs.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_live.h"
 #include "actions/vm/migration/migration_placement.h"
 #include "actions/vm/migration/migration_plan.h"
@@ -150,6 +151,7 @@ static const struct verb_argument arguments[] = {
 	{"restores", ARGUMENT_FLAG, false, "it returns to the node that it was evacuated from, which may still be closed"},
 	{"state", ARGUMENT_TEXT, false, "as its host has just reported it"},
 	{"snapshots", ARGUMENT_FLAG, false, "its host has just reported some"},
+	{LEAVE_SNAPSHOTS_KEY, ARGUMENT_FLAG, false, "go on although snapshots stay on the old host"},
 	DISKS_ARGUMENTS,
 };
 

@@ -20,7 +20,7 @@ enum leave_proof leave_judge(const struct leave_evidence *e)
 
 const char *leave_proof_name(enum leave_proof proof)
 {
-	static const char *const names[LEAVE_PROOFS] = {"not", "asked", "fenced", "waited", "declared"};
+	static const char *const names[LEAVE_PROOFS] = {"not", "asked", "fenced", "waited", "declared", "replica"};
 	return proof < LEAVE_PROOFS ? names[proof] : "?";
 }
 

@@ -5,6 +5,7 @@
  *     it does not: a fence says off -> LEAVE_FENCED
  *                  permits ran out --> LEAVE_WAITED
  *                  declared dead ----> LEAVE_DECLARED
+ *                  DRBD lost it -----> LEAVE_REPLICA: only for a fast fail-over (actions/vm/replicas/fast_failover.h)
  *                  none of these ----> LEAVE_NOT
  *
  * Invariants
@@ -32,6 +33,7 @@ enum leave_proof {
 	LEAVE_FENCED,
 	LEAVE_WAITED,
 	LEAVE_DECLARED,
+	LEAVE_REPLICA,
 	LEAVE_PROOFS
 };
 

@@ -8,6 +8,7 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/migration/vm_leave.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/shell.h"
@@ -236,11 +237,13 @@ bool vm_can_fail_over(const struct engine_view *view, const struct vm_row *row,
 	why->text[0] = '\0';
 	vm_described(view, row, &vm);
 	/* A host whose storage hangs or whose daemon restarts must not lose its protection. */
-	if (vm_armed(row) && vm.needs.state != NEEDS_RESOLVED)
+	if (vm_fails_over(row) && vm.needs.state != NEEDS_RESOLVED)
 		return true;
 	vm_object_to_local(view, &vm, PORTABLE_DISKS | PORTABLE_STATE | PORTABLE_UNDERSTOOD, why);
 	attachments_object(view, row, row->node, why);
 	vm_object_to_restart(view, row, vm_state_alive(vm.state), why);
+	if (row->fast && why->text[0] == '\0')
+		fast_object(view, row, why);
 	return why->text[0] == '\0';
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/drbd/split_state.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
@@ -98,20 +99,47 @@ static void add_operation(const struct engine_view *view, const struct operation
 		add_machine(view, open, users);
 }
 
+static void add_fast_use(struct replica_users *users, const struct vm_row *row, const char *name)
+{
+	if (users->fast_count < sizeof users->fast / sizeof users->fast[0])
+		users->fast[users->fast_count++] = (struct fast_use){
+		    text_hash(name, 0), row->uuid, row->fast_armed ? row->node : 0};
+}
+
+static void add_fast_guest(const struct vm_row *row, struct replica_users *users)
+{
+	char uuid[VM_UUID_TEXT];
+	struct vm_needs needs;
+	struct vm_need need;
+	vm_uuid_text(&row->uuid, uuid);
+	add_fast_use(users, row, uuid);
+	vm_needs_written(row->definition, &needs);
+	for (uint32_t cursor = 0; vm_needs_next(&needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && strncmp(need.source, "/dev/", 5) == 0)
+			add_fast_use(users, row, need.source);
+	}
+}
+
 void replica_users_find(const struct engine_view *view, node_id self, struct replica_users *out)
 {
+	static struct vm_kept kept; /* too large for the stack */
 	struct registry_row row;
 	out->self = self;
 	out->unknown = false;
 	out->to_cancel = 0;
-	out->count = 0;
+	out->count = out->fast_count = 0;
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);) {
+		if (vm_is_fast(&kept.row))
+			add_fast_guest(&kept.row, out);
+	}
 	vm_walk_node(view, &(struct engine_member){.id = self}, add_running, out);
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);)
 		add_operation(view, row.operation, out);
 }
 
-static bool machine_runs(const struct replica_users *users, const struct drbd_row *resource)
+static void find_guest(const struct replica_users *users, struct drbd_situation *s)
 {
+	const struct drbd_row *resource = s->row;
 	char name[sizeof STORAGE_DRBD_LINKS + DRBD_TITLE_SIZE], device[24];
 	struct vm_uuid owner;
 	say(device, sizeof device, "/dev/drbd%u", resource->minor);
@@ -120,7 +148,20 @@ static bool machine_runs(const struct replica_users *users, const struct drbd_ro
 	else
 		say(name, sizeof name, STORAGE_DRBD_LINKS "/%s/%s", resource->storage,
 		    resource->volume);
-	return has(users, RUNS, name) || has(users, RUNS, device);
+	s->machine_runs = has(users, RUNS, name) || has(users, RUNS, device);
+	const uint64_t hashes[] = {text_hash(name, 0), text_hash(device, 0)};
+	for (const struct fast_use *use = users->fast; use < users->fast + users->fast_count;
+	     use++) {
+		if (use->name != hashes[0] && use->name != hashes[1])
+			continue;
+		vm_uuid_text(&use->guest, s->fast_guest);
+		/* Another guest may have the same disk, and run here. */
+		bool in_other_use = s->machine_runs && !has(users, RUNS, s->fast_guest);
+		s->fast_guest_left =
+		    use->armed_on == resource->copies[1 - s->side].node && !in_other_use;
+		if (has(users, RUNS, s->fast_guest))
+			break;
+	}
 }
 
 static uint64_t bitmap_generation_of(const struct drbd_resource *seen)
@@ -145,11 +186,11 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	    .being_replaced = has(users, REPLACED, resource->storage),
 	    .peer_is_orphan = drbd_orphans(view, resource) > 0,
 	    .holds_state = replica_state_owner(resource, &owner),
-	    .machine_runs = machine_runs(users, resource),
 	    .migrating = has(users, MIGRATES, resource->name),
 	    .stopping = has(users, STOPS, resource->name),
 	    .placed_elsewhere = has(users, ELSEWHERE, resource->name),
 	};
+	find_guest(users, &s);
 	/* QEMU holds a disk open, but nothing else shows that a state volume is in use. */
 	s.machine_busy = s.migrating || has(users, BUSY, resource->name) ||
 	                 (s.holds_state && vm_libvirt_of(view, users->self) != INVENTORY_SEEN);

@@ -9,12 +9,20 @@
 
 #define REPLICA_USES_MAX (8 * DRBD_SLOTS)
 
+/* A guest with fast fail-over, once for each name of a volume that it uses. */
+struct fast_use {
+	uint64_t name; /* a hash */
+	struct vm_uuid guest;
+	node_id armed_on; /* 0: it is not armed */
+};
+
 struct replica_users {
 	node_id self;
 	bool unknown; /* any resource may be in use */
 	uint64_t
 	    to_cancel; /* a migration from this host whose target has become outdated; 0: none */
-	uint32_t count;
+	uint32_t count, fast_count;
+	struct fast_use fast[2 * DRBD_SLOTS];
 	uint64_t uses[REPLICA_USES_MAX]; /* hashes of a name and the kind of its use */
 };
 

@@ -7,6 +7,8 @@
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_steps.h"
 #include "actions/view_names.h"
+#include "actions/vm/migration/migration.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "proto/text/text.h"
 
@@ -64,6 +66,26 @@ static bool only_peer_has_machine(const struct engine_view *view, const struct c
 	return placed[1 - copy->side] && !placed[copy->side];
 }
 
+/* Rewrites the row of a guest that migrates, so that a move that is being committed conflicts. */
+static bool exclude_move(const struct engine_view *view, const struct copy *copy,
+                         struct verb_changes *out)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	char name[VM_NAME_MAX + 1];
+	struct registry_row open;
+	uint64_t version;
+	for (uint32_t cursor = 0;
+	     copy->row.kind == DRBD_PER_DISK &&
+	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &open);) {
+		if (migration_has(open.operation->memo, MIGRATION_PREPARED) &&
+		    memo_get(open.operation->memo, "name", name, sizeof name) &&
+		    vm_find(view, name, &kept, &version) &&
+		    vm_uses_replica(view, &kept.row, &copy->row))
+			return vm_change(out, &kept.row, false, version);
+	}
+	return true;
+}
+
 static bool rows_outdate(CONTEXT, enum operation_state state, struct verb_changes *out,
                          struct step_why *why)
 {
@@ -73,10 +95,15 @@ static bool rows_outdate(CONTEXT, enum operation_state state, struct verb_change
 	if (!find_copy(context->view, step_argument(context, "name"), context->operation->from,
 	               &copy, why))
 		return false;
+	if (request == DRBD_CLAIM && fast_takeover_may_be_lost(context->view, &copy.row, copy.side))
+		return DRBD_REFUSE(
+		    why, false,
+		    "its guest may have failed over to a former member: essaim help drbd resume");
 	enum drbd_answer answer = drbd_outdate_peer(&copy.row, copy.version, copy.side, request,
 	                                            only_peer_has_machine(context->view, &copy));
 	if (answer == DRBD_GRANTED)
-		return drbd_change(out, &copy.row, false, copy.version);
+		return drbd_change(out, &copy.row, false, copy.version) &&
+		       exclude_move(context->view, &copy, out);
 	verdict_why(why, STEP_FAILED, "%s: essaim drbd show %s",
 	            answer == DRBD_SELF_OUTDATED ? "this host's copy is outdated"
 	                                         : "its machine is placed on the other host",
@@ -92,7 +119,9 @@ static bool rows_resynced(CONTEXT, enum operation_state state, struct verb_chang
 	if (!find_copy(context->view, step_argument(context, "name"), context->operation->from,
 	               &copy, why))
 		return false;
-	if (node_id_parse(step_argument(context, "mark"), &mark) &&
+	bool pending = copy.row.copies[1 - copy.side].takeover == DRBD_TAKEOVER_PENDING &&
+	               fast_takeover_is_open(context->view);
+	if (!pending && node_id_parse(step_argument(context, "mark"), &mark) &&
 	    drbd_clear_peer(&copy.row, copy.side, mark))
 		return drbd_change(out, &copy.row, false, copy.version);
 	verdict_why(why, STEP_FAILED, "the record has changed since that resync");

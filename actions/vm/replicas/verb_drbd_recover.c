@@ -115,7 +115,8 @@ static bool note_place(const struct plan_context *context, const struct recovery
 	if (name == NULL)
 		return true;
 	if (!storage_find(context->view, name, &storage, NULL) || storage.shared ||
-	    !storage_has_group(storage.type) || !storage_on(&storage, r->hosts[VICTIM].id)) {
+	    !storage_has(&storage, CAPABILITY_LOGICAL) ||
+	    !storage_on(&storage, r->hosts[VICTIM].id)) {
 		verdict_why(
 		    why, STEP_FAILED,
 		    "--undo-on needs a local lvm or lvm-thin storage on '%s': essaim storage list",

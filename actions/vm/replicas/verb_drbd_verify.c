@@ -128,7 +128,8 @@ static int plan_verify(const struct plan_context *context, struct operation_plan
 		count++;
 	}
 	if (count == 0 && name != NULL &&
-	    !(storage_find(context->view, name, &storage, NULL) && storage.type == STORAGE_DRBD))
+	    !(storage_find(context->view, name, &storage, NULL) &&
+	      storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES)))
 		return drbd_named(context->view, name, &row, why);
 	if (repair && (count != 1 || name == NULL))
 		return DRBD_REFUSE(why, -EINVAL,

@@ -135,12 +135,21 @@ static bool call_for_disks(CONTEXT, const char *word, struct command_line *out)
 	out->program = PROGRAM_DRBD;
 	command_word(out, "%s", word);
 	vm_replicas_add(context->view, replicas_of(context), context->self,
-	                strcmp(word, "demote") == 0, out);
+	                strcmp(word, "demote") == 0 || strcmp(word, "supersede") == 0, out);
 	return true;
+}
+
+static bool supersedes(CONTEXT)
+{
+	struct step_why ignored;
+	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
+	return fails_over(context) && row != NULL && row->fast_armed;
 }
 
 BUILD(vm_promote)
 {
+	if (supersedes(context))
+		return call_for_disks(context, "supersede", out);
 	if (is_live(context))
 		return call_for_disks(context, "promote-second", out);
 	return call_for_disks(context, fails_over(context) ? "take-over" : "promote", out);
@@ -173,7 +182,7 @@ static const struct drbd_row *state_volume(CONTEXT, struct step_why *why)
 BUILD(vm_promote_state)
 {
 	const struct drbd_row *volume = state_volume(context, why);
-	const char *word = fails_over(context) ? "take-over" : "promote";
+	const char *word = fails_over(context) && !supersedes(context) ? "take-over" : "promote";
 	return volume != NULL && drbd_call(context, PROGRAM_DRBD, word, volume, out, why);
 }
 

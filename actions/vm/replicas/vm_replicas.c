@@ -6,7 +6,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "actions/vm/migration/vm_leave.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/vm_rows.h"
 
 #define COMMAND_SIZE 320
@@ -33,7 +33,8 @@ static void add_disk(const struct engine_view *view, const char *path, struct vm
 	struct drbd_row resource;
 	bool found = drbd_of_path(view, path, &resource, NULL);
 	for (uint32_t cursor = 0; !found && storage_next(view, &cursor, &storage);) {
-		if (storage.type != STORAGE_DRBD_LVM || !disk_lies_on(&storage, path))
+		if (!storage_has(&storage, CAPABILITY_REPLICATED_GROUP) ||
+		    !disk_lies_on(&storage, path))
 			continue;
 		out->on_classic_stack = true;
 		found = drbd_find(view, storage.source, &resource, NULL);
@@ -82,7 +83,7 @@ static bool any_drbd_storage(const struct engine_view *view)
 {
 	struct storage_row storage;
 	for (uint32_t cursor = 0; storage_next(view, &cursor, &storage);) {
-		if (storage.type == STORAGE_DRBD || storage.type == STORAGE_DRBD_LVM)
+		if (storage_is_replicated(&storage))
 			return true;
 	}
 	return false;
@@ -186,7 +187,7 @@ void vm_object_to_replicas(const struct engine_view *view, const struct vm_row *
 	const struct vm_replicas *replicas = vm_replicas_of(view, row);
 	node_id host = view_known_as(view, row->node);
 	struct drbd_use use = {DRBD_TO_WRITE, node, .arrives = host != node, .live = live};
-	if (replicas->count > 0 && leave_proof_of_vm(view, row) == LEAVE_ASKED)
+	if (replicas->count > 0 && leave_proof_to_start(view, row) == LEAVE_ASKED)
 		use.answering_host = host;
 	if (replicas->too_many)
 		step_why_more(why, "", "a machine can have at most %d disks on DRBD",

@@ -68,7 +68,9 @@ static void format_disks(const json_t *state, char *out, size_t size)
 {
 	const json_t *disks = json_member(state, "disks");
 	snprintf(out, size, "%s%s", json_truth(state, "out_of_reach") ? "out of reach: " : "",
-	         has_definition(state) ? "definition" : "only disks");
+	         has_definition(state)                    ? "definition"
+	         : json_member(state, "snapshot") != NULL ? "incomplete"
+	                                                  : "only disks");
 	for (size_t i = 0; has_definition(state) && i < json_array_size(disks); i++) {
 		const char *contents = json_text(json_array_get(disks, i), "contents");
 		bool kept = strcmp(contents, "kept") == 0;
@@ -76,13 +78,15 @@ static void format_disks(const json_t *state, char *out, size_t size)
 		         json_text(json_array_get(disks, i), "target"), kept ? "" : " (",
 		         kept ? "" : contents, kept ? "" : ")");
 	}
+	if (json_truth(state, "firmware_lost"))
+		snprintf(out + strlen(out), size - strlen(out), ", firmware (lost)");
 }
 
 static void show_states(const json_t *rows)
 {
 	static const struct column columns[] = {
 	    {"ID", COLUMN_NUMBER},
-	    {"BEFORE", COLUMN_WORD},
+	    {"STATE", COLUMN_WORD},
 	    {"AGE", COLUMN_WORD},
 	    {"NODE", COLUMN_WORD},
 	    {"EXPIRES IN", COLUMN_WORD},
@@ -92,13 +96,17 @@ static void show_states(const json_t *rows)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		char age[HUMAN_SIZE], left[HUMAN_SIZE], disks[1024];
+		char age[HUMAN_SIZE], left[HUMAN_SIZE], disks[1024], title[128], nodes[160];
+		bool snapshot = json_member(row, "snapshot") != NULL;
+		snprintf(title, sizeof title, "%s %s", snapshot ? "snapshot" : "before",
+		         json_text(row, snapshot ? "snapshot" : "command"));
+		snprintf(nodes, sizeof nodes, "%s%s%s", json_text(row, "node"),
+		         json_member(row, "peer") != NULL ? "," : "", json_text(row, "peer"));
 		human_duration(json_number(row, "age_ms"), age);
 		format_expiry(row, left);
 		format_disks(row, disks, sizeof disks);
-		table_row(table,
-		          (const char *const[]){json_text(row, "id"), json_text(row, "command"),
-		                                age, json_text(row, "node"), left, disks});
+		table_row(table, (const char *const[]){json_text(row, "id"), title, age, nodes,
+		                                       left, disks});
 	}
 	table_end(table);
 }

@@ -119,7 +119,9 @@ static bool has_earlier_twin(const json_t *machines, size_t position)
 	for (size_t i = 0; i < position; i++) {
 		const json_t *other = json_array_get(machines, i);
 		if (same(machine, other, "host") && same(machine, other, "drbd") &&
-		    same(machine, other, "armed") && same(machine, other, "nodes"))
+		    same(machine, other, "armed") &&
+		    json_truth(machine, "fast") == json_truth(other, "fast") &&
+		    same(machine, other, "nodes"))
 			return true;
 	}
 	return false;
@@ -145,6 +147,8 @@ static void print_machines(const json_t *machines)
 		           : "");
 		if (*json_text(machine, "drbd") != '\0')
 			printf("drbd = %s\n", json_text(machine, "drbd"));
+		if (json_truth(machine, "fast"))
+			puts("failover = fast");
 		show_names(json_member(machine, "nodes"), "", names, sizeof names);
 		if (names[0] != '\0')
 			printf("nodes = %s\n", names);

@@ -47,6 +47,8 @@ static const char *placed_text(const json_t *row)
 
 static const char *state_text(const json_t *row)
 {
+	if (json_truth(row, "template") && strcmp(json_text(row, "state"), "off") == 0)
+		return "template";
 	return json_truth(row, "saved") && strcmp(json_text(row, "state"), "off") == 0 ? "saved" : json_text(row, "state");
 }
 
@@ -59,6 +61,11 @@ static void note_unprotected(const json_t *row)
 
 void show_protection(const json_t *row)
 {
+	bool wanted = strcmp(json_text(row, "failover"), "fast") == 0;
+	if (strcmp(json_text(row, "failover_in_effect"), "fast") == 0)
+		show_field("failover", "%s", wanted ? "fast" : "fast, until its host guards it with a watchdog");
+	else if (wanted)
+		show_field("failover", "fast, but that is not in effect");
 	if (json_truth(row, "protected"))
 		show_field("protected", "yes: if its host died now, it would start on %s", json_text(row, "failover_to"));
 	else if (*json_text(row, "ha_reason"))

@@ -18,11 +18,15 @@
 	{
 		.noun = "drbd", .verb = "resume", .writes = true, .verify = "essaim drbd list",
 		.arguments = {{.word = "NAME", .key = "name"}},
-		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "the name again, instead of typing it when asked"}},
+		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "the name again, instead of typing it when asked"},
+			    {"force", NULL, "force", OPTION_FLAG, NULL, "also for a guest with fast fail-over"}},
 		.summary = "let frozen I/O continue on this host without a master",
 		.help = "NAME is a resource or STORAGE/VOLUME. A disk that loses its peer freezes until a master\n"
 			"has recorded that the other copy is outdated. This command skips that record, so use it\n"
-			"only if the other host is off and stays off until this one has a master again.",
+			"only if the other host is off and stays off until this one has a master again.\n"
+			"\n"
+			"A guest with fast fail-over may have run on the other host since the freeze. Resuming\n"
+			"it then causes a split brain, so it needs --force.",
 		.examples = {{"essaim drbd resume mirror/web", "asks for the name on a terminal"}},
 		.perform = CLIENT(drbd_resume_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/drbd/{name}/resume", NULL}, .result = "Resumed",

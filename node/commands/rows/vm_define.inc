@@ -177,7 +177,10 @@
 #define VM_OPTION CHANGED_OPTION
 #include "actions/vm/definition/vm_options.inc"
 			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start the machine when its node boots"},
-			    RECORD_OPTIONS, DETACH, DRY_RUN},
+			    RECORD_OPTIONS,
+			    {"failover", "fast|normal", "failover", OPTION_CHOICE, NULL, "fast: rely on DRBD instead of permits; includes --ha restart"},
+			    {"template", "yes|no", "template", OPTION_CHOICE, NULL, "a template can be cloned, but not started"},
+			    DETACH, DRY_RUN},
 		.summary = "change a virtual machine's hardware, startup and tags",
 		.help = "Only the given settings change. The hardware is changed in the definition,\n"
 			"which libvirt must accept. A running machine keeps its current values until it\n"
@@ -190,7 +193,11 @@
 			"With --ha restart, the host runs the machine only while it has a permit from\n"
 			"the master, and must have a watchdog: see essaim-hand(8). If the host fails or\n"
 			"is cut off, the machine is started elsewhere, by default within 42 seconds.\n"
-			"Its disks must be on shared storage or on DRBD.",
+			"Its disks must be on shared storage or on DRBD.\n"
+			"\n"
+			"With --failover fast, a guest whose disks are all on one drbd pair moves after\n"
+			"about 5 seconds, and keeps running without a master. If its host is only cut\n"
+			"off, the old instance cannot write, but can use the network for about 5 seconds.",
 		.examples = {{"essaim vm set web --memory 4G --cpus 2", NULL},
 			     {"essaim vm set db --autostart yes --order 1", "start it before all others"},
 			     {"essaim vm set win --disk-bus sata --card-model e1000e --localtime yes", NULL},

@@ -53,14 +53,18 @@
 		.noun = "vm", .verb = "clone", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME, {.word = "NEW", .key = "new"}},
 		.options = {{"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the new disks; default: that of each source"},
+			    {"snapshot", "NAME", "snapshot", OPTION_TEXT, NULL, "clone this snapshot; the machine may be running"},
 			    CLOUD_INIT_OPTIONS, HOST_DEVICES_OPTION,
 			    {"limit-rate", "RATE", "limit_rate", OPTION_TEXT, NULL, "bytes per second, such as 50M"},
 			    DETACH, DRY_RUN},
-		.summary = "make a full copy of a virtual machine",
+		.summary = "make an independent copy of a virtual machine",
 		.help = "The machine must be off. The clone is on the same host, with disks called NEW,\n"
 			"NEW-disk2 and so on. It has a new UUID, new MAC addresses and an empty TPM, and\n"
 			"a copy of the UEFI variables. Both machines keep the CDs and the read-only and\n"
 			"shareable disks. Tags, autostart, HA and placement rules are not copied.\n"
+			"\n"
+			"Within a thin pool, a folder with reflinks or DRBD over a thin pool, a clone\n"
+			"shares blocks and is instant. Its source can still be changed or deleted.\n"
 			"\n"
 			"The cloud-init options are those of 'vm create'. If the source has a cloud-init\n"
 			"disk, the clone always gets a new one, which has only what you give now.\n"

@@ -17,6 +17,8 @@
  *     check       reads all data of a repository; `verify` only looks for missing data
  *     fill        writes and verifies the disks of a restore; `state` writes UEFI and TPM state
  *
+ * node/hand/snapshot/snapshot.h has further words.
+ *
  * A backup is two snapshots of restic, both with the machine's UUID as their host: a sparse tar
  * with the tag DATA_TAG, and a manifest with the tag MANIFEST_TAG, which names the first. In
  * PIECES_FORMAT the disks are not in the tar, but beside it as files TARGET/GROUP/PIECE.
@@ -185,6 +187,10 @@ const char *machine_release(const char *uuid);
 /* ---- container.c ---- */
 
 json_t *container_with_new_identity(const char *xml, const char *name);
+enum vm_state container_state(const char *uuid);
+void container_pause(const char *uuid);
+/* False: it may still be paused. */
+bool container_resume(const char *uuid);
 void container_snapshot(const char *uuid, const struct disk_list *list);
 /* Thaws it and removes its snapshot. `uuid` may be "*". Returns NULL, or what is left. */
 const char *container_release(const char *uuid);

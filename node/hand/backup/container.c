@@ -15,13 +15,15 @@
 #include "actions/storage/lvm.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/backup/save.h"
+#include "node/hand/common/lvcreate.h"
 #include "node/hand/lxc/definition.h"
 #include "node/hand/virt/host.h"
+#include "node/hand/volume/volume.h"
 #include "node/random_bytes.h"
 #include "proto/text/text.h"
 
 #define SNAPSHOT_PREFIX "essaim-backup-"
-#define SNAPSHOT_NAME_SIZE (sizeof SNAPSHOT_PREFIX + VM_UUID_TEXT)
+#define VOLUME_NAME_SIZE (sizeof SNAPSHOT_PREFIX + VM_UUID_TEXT)
 #define SNAPSHOT_MARK "snapshot" /* its text is the volume group */
 #define FREEZE_MARK "frozen"
 #define FREEZE_MS 10000 /* After that it runs on, even if LVM has not finished. */
@@ -54,11 +56,29 @@ static enum vm_state state_of(const char *uuid)
 	return answer == DRIVER_VM ? seen.state : answer == DRIVER_NONE ? VM_OFF : VM_STATES;
 }
 
+enum vm_state container_state(const char *uuid)
+{
+	enum vm_state state = state_of(uuid);
+	if (state == VM_STATES)
+		fail("%s", explain("read the container's state"));
+	return state;
+}
+
+void container_pause(const char *uuid)
+{
+	if (!drive("pause", uuid))
+		fail("%s", explain("freeze the container"));
+}
+
 /* A freeze that is not complete yet still counts as running. */
+bool container_resume(const char *uuid)
+{
+	return drive("resume", uuid) || state_of(uuid) == VM_OFF;
+}
+
 static const char *thaw(const char *uuid, const char *text)
 {
-	return drive("resume", uuid) || state_of(uuid) == VM_OFF ? NULL
-	                                                         : explain("thaw the container");
+	return container_resume(uuid) ? NULL : explain("thaw the container");
 }
 
 static void set_mark(const char *uuid, const char *kind, const char *text)
@@ -72,14 +92,10 @@ static void set_mark(const char *uuid, const char *kind, const char *text)
 /* A container that a user has paused stays so. */
 static void freeze(const char *uuid)
 {
-	enum vm_state state = state_of(uuid);
-	if (state == VM_STATES)
-		fail("%s", explain("read the container's state"));
-	if (state != VM_RUNNING)
+	if (container_state(uuid) != VM_RUNNING)
 		return;
 	set_mark(uuid, FREEZE_MARK, "frozen");
-	if (!drive("pause", uuid))
-		fail("%s", explain("freeze the container"));
+	container_pause(uuid);
 }
 
 /* ---- the snapshot ---- */
@@ -94,7 +110,7 @@ static struct lvm_name origin_of(const struct disk_list *list)
 
 static const char *remove_snapshot(const char *uuid, const char *group)
 {
-	char selection[SNAPSHOT_NAME_SIZE + 16];
+	char selection[VOLUME_NAME_SIZE + 16];
 	say(selection, sizeof selection, "lv_tags=" SNAPSHOT_PREFIX "%s", uuid);
 	return child_run(
 		   WORDS(helper_path("essaim-lvm"), "lvremove", "--yes", "-S", selection, group),
@@ -120,20 +136,23 @@ static bool has_ended(pid_t child)
 /* LVM reduces a classic snapshot to what its origin can need. A thin one must be activated. */
 void container_snapshot(const char *uuid, const struct disk_list *list)
 {
-	char name[SNAPSHOT_NAME_SIZE], title[sizeof(struct lvm_name)];
+	char name[VOLUME_NAME_SIZE];
 	struct lvm_name origin = origin_of(list);
 	const char *left = container_release(uuid);
 	if (left != NULL)
 		fail("%s", left);
 	say(name, sizeof name, SNAPSHOT_PREFIX "%s", uuid);
-	say(title, sizeof title, "%s/%s", origin.group, origin.volume);
+	const struct lvm_create create = {.group = origin.group,
+	                                  .name = name,
+	                                  .origin = origin.volume,
+	                                  .thin = list->disks[0].from.pool[0] != '\0',
+	                                  .free_percent = 50,
+	                                  .tag = name};
 	set_mark(uuid, SNAPSHOT_MARK, origin.group);
 	int output = memory_file();
 	freeze(uuid);
-	pid_t lvm = child_start(
-	    WORDS(helper_path("essaim-lvm"), "lvcreate", "--yes", "-s", "-n", name, "--addtag",
-	          name, list->disks[0].from.pool[0] != '\0' ? "-kn" : "-l50%FREE", title),
-	    CHILD_FILES(-1, output, output));
+	pid_t lvm = child_start(lvcreate_words(helper_path("essaim-lvm"), &create),
+	                        CHILD_FILES(-1, output, output));
 	for (int64_t until = clock_ms(CLOCK_MONOTONIC) + FREEZE_MS;
 	     lvm > 0 && !has_ended(lvm) && clock_ms(CLOCK_MONOTONIC) < until;)
 		usleep(POLL_US);
@@ -163,7 +182,7 @@ static void open_snapshot(const struct saver *s, struct source *source)
 	say(snapshot.path, sizeof snapshot.path, "/dev/%s/" SNAPSHOT_PREFIX "%s",
 	    origin_of(s->list).group, backup_text(s->request, "uuid"));
 	say(source->path, sizeof source->path, "%s", snapshot.path);
-	logical_activate(&snapshot, false);
+	disk_activate(&snapshot, false);
 	save_open_idle(source);
 	source->image.title = "the snapshot, which fails if it runs out of room";
 	watched = source->thin;
@@ -181,7 +200,7 @@ void container_save_volume(struct saver *s)
 	if (snapshot_ms != NULL) {
 		open_snapshot(s, source);
 	} else {
-		logical_activate(volume, volume->shared);
+		disk_activate(volume, volume->shared);
 		save_open_idle(source);
 	}
 	if (s->incremental)

@@ -168,7 +168,6 @@ static void *thaw_in_time(void *domain)
 /* A guest that somebody else has frozen is left alone. */
 static enum consistency freeze(virDomainPtr domain)
 {
-	pthread_t thread;
 	int state = 0;
 	if (virDomainGetState(domain, &state, NULL, 0) < 0 || state != VIR_DOMAIN_RUNNING ||
 	    virDomainAgentSetResponseTimeout(domain, FREEZE_PATIENCE_S, 0) < 0)
@@ -180,12 +179,27 @@ static enum consistency freeze(virDomainPtr domain)
 		return refused ? DISKS_FREEZE_FAILED : DISKS_UNFROZEN;
 	}
 	set_mark(FREEZE_MARK);
-	bool frozen = virDomainFSFreeze(domain, NULL, 0, 0) > 0;
+	return virDomainFSFreeze(domain, NULL, 0, 0) > 0 ? DISKS_FROZEN : DISKS_FREEZE_FAILED;
+}
+
+static void thaw_soon(virDomainPtr domain)
+{
+	pthread_t thread;
 	thaw_at_ms = clock_ms(CLOCK_MONOTONIC) + (int64_t)FROZEN_S * 1000;
 	virDomainRef(domain);
 	if (pthread_create(&thread, NULL, thaw_in_time, domain) != 0)
 		fail("cannot start a thread");
-	return frozen ? DISKS_FROZEN : DISKS_FREEZE_FAILED;
+}
+
+enum consistency guest_freeze(virDomainPtr domain)
+{
+	return find_folder(domain, folder) ? freeze(domain) : DISKS_UNFROZEN;
+}
+
+bool guest_thaw(virDomainPtr domain)
+{
+	char place[PATH_MAX];
+	return !find_folder(domain, place) || thaw(domain, place);
 }
 
 /* ---- the job ---- */
@@ -231,6 +245,8 @@ enum consistency guest_begin(virDomainPtr domain, const struct saver *s)
 	machine_watch_scratch();
 	set_mark(JOB_MARK);
 	enum consistency result = freeze(domain);
+	if (result != DISKS_UNFROZEN)
+		thaw_soon(domain);
 	if (virDomainBackupBegin(domain, xml, NULL, 0) < 0)
 		guest_fail("begin the backup");
 	has_begun = true;

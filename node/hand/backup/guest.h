@@ -12,6 +12,9 @@
 virConnectPtr guest_connect(void);
 virDomainPtr guest_find(const char *uuid);
 _Noreturn void guest_fail(const char *action);
+/* For a snapshot. The second returns whether nothing is left to thaw. */
+enum consistency guest_freeze(virDomainPtr domain);
+bool guest_thaw(virDomainPtr domain);
 /* Starts libvirt's job for the saver's disks. */
 enum consistency guest_begin(virDomainPtr domain, const struct saver *s);
 /* Each disk is an export with the name of its target. `context` is that of NBD's block status. */

@@ -15,6 +15,7 @@
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/edit/nodes.h"
 #include "node/hand/virt/state/state.h"
+#include "node/hand/volume/volume.h"
 #include "proto/text/text.h"
 
 #define RELEASE_PATIENCE_MS 120000 /* A slow libvirt must not waste hours of reading. */
@@ -245,7 +246,7 @@ static void open_defined(struct saver *s, const char *uuid)
 	virDomainPtr domain = guest_find(uuid);
 	bool running = virDomainGetID(domain) != UINT_MAX;
 	for (uint32_t i = 0; !running && i < s->list->count; i++)
-		logical_activate(&s->list->disks[i].from, s->list->disks[i].from.shared);
+		disk_activate(&s->list->disks[i].from, s->list->disks[i].from.shared);
 	describe_machine(s, domain, running);
 	if (running)
 		open_running(s, domain);

@@ -14,6 +14,7 @@
 
 #include "actions/programs.h"
 #include "node/hand/backup/save.h"
+#include "node/hand/snapshot/snapshot.h"
 #include "node/net/channel_message.h"
 #include "proto/text/text.h"
 
@@ -147,6 +148,16 @@ static void snapshot(const json_t *request)
 	container_snapshot(backup_text(request, "uuid"), read_list());
 }
 
+static void take(const json_t *request)
+{
+	snapshot_take(request, read_list());
+}
+
+static void follow(const json_t *request)
+{
+	snapshot_follow(request, read_list());
+}
+
 static void save(const json_t *request)
 {
 	static struct saver s; /* too large for the stack */
@@ -170,7 +181,7 @@ static void fill(const json_t *request)
 static const struct {
 	const char *word;
 	void (*run)(const json_t *request);
-	bool runs_lvm; /* It must not be interrupted, and has no channel. */
+	bool finishes; /* It goes on if the daemon dies. */
 } words[] = {
     {"open", catalog_open, false},
     {"reach", catalog_reach, false},
@@ -180,6 +191,9 @@ static const struct {
     {"snapshot", snapshot, true},
     {"drop", drop, true},
     {"sweep", sweep, true},
+    {"take", take, true},
+    {"follow", follow, true},
+    {"resume", pause_end_overdue, true},
     {"save", save, false},
     {"clean", clean, false},
     {"expire", catalog_expire, false},
@@ -199,7 +213,7 @@ int main(int argc, char **argv)
 			continue;
 		json_t *request = json_loads(line, 0, NULL);
 		signal(SIGPIPE, SIG_IGN);
-		if (!words[i].runs_lvm)
+		if (!words[i].finishes)
 			start_watching();
 		restic_configure(backup_text(request, "node"), backup_list_has(QUERIES, argv[1]));
 		if (json_object_get(request, "repository") != NULL)

@@ -61,32 +61,11 @@ void exclude_qemu(int fd);
 /* A number that changes when the file or device is written to. */
 uint64_t write_stamp(int fd);
 
-/* ---- logical.c ---- */
-
-struct logical_volume {
-	bool exists, tagged, open;
-	bool has_snapshots; /* classic ones, which are removed with it */
-	bool zeroes;        /* a thin pool that fills new chunks with zeros */
-	uint64_t size_bytes, data_bytes;
-};
-
-struct logical_volume logical_look(const char *path, const char *tag);
-struct logical_volume logical_pool(const struct disk_end *end);
-void logical_create(const struct disk_end *end, uint64_t size_bytes, const char *tag);
-/* Does nothing for other kinds. `anew`: even if it is active, since its mapping may be stale. */
-void logical_activate(const struct disk_end *end, bool anew);
-void logical_deactivate(const char *path);
-void logical_rename(const char *path, const char *new_path);
-void logical_remove(const char *path);
-
 /* ---- space.c ---- */
 
 struct space {
 	uint64_t free_bytes, headroom_bytes; /* a copy leaves the headroom free */
 };
-
-/* Of the folder or thin pool that holds a target. Other targets have unlimited space. */
-struct space space_of(const struct disk_end *end);
 
 /* Start with the disks that are written to, and zero. */
 struct space_guard {
@@ -102,6 +81,11 @@ void space_report_shortage(const struct disk_end *end);
 
 /* ---- sources.c ---- */
 
+static inline bool source_may_be_used(const struct disk_list *list, const struct disk_copy *disk)
+{
+	return list->live || (is_snapshot(list) && disk->shares);
+}
+
 void sources_observe(const struct disk_list *list);
 void sources_inspect(const struct disk_list *list);
 void sources_keep(const struct disk_list *list);
@@ -109,15 +93,9 @@ void sources_restore(const struct disk_list *list);
 void sources_delete(const struct disk_list *list);
 void sources_recover(const struct disk_list *list);
 void sources_unrecover(const struct disk_list *list);
-/* It never replaces anything. */
-void disk_rename(enum disk_kind kind, const char *path, const char *new_path);
 
 /* ---- firmware.c ---- */
 
-/* Only a TPM's state is a folder. */
-bool is_state_folder(const char *path);
-/* Deletes a file or such a folder, if it exists. */
-void file_delete(const char *path);
 void firmware_keep(const struct disk_list *list);
 void firmware_delete(const struct disk_list *list);
 /* What is replaced becomes this operation's copy, unless it has one. */
@@ -127,6 +105,9 @@ void firmware_unrecover(const struct disk_list *list);
 /* ---- targets.c ---- */
 
 void targets_create(const struct disk_list *list);
+/* For a snapshot, targets_create leaves the disks that share blocks to these two. */
+void targets_prepare_sharing(const struct disk_list *list);
+void targets_share(const struct disk_list *list);
 void targets_remove(const struct disk_list *list);
 void targets_release(const struct disk_list *list);
 /* The path to write to, once it is shown to be this operation's. */

@@ -12,31 +12,9 @@
 
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/copy/copy.h"
+#include "node/hand/volume/volume.h"
 
 #define OPEN_FOLDERS 4
-
-bool is_state_folder(const char *path)
-{
-	struct stat file;
-	return disk_path_is_below(path, VM_TPM_FOLDER) && lstat(path, &file) == 0 &&
-	       S_ISDIR(file.st_mode);
-}
-
-static int delete_entry(const char *path, const struct stat *file, int type, struct FTW *position)
-{
-	return remove(path);
-}
-
-void file_delete(const char *path)
-{
-	if (!path_exists(path))
-		return;
-	if ((is_state_folder(path)
-	         ? nftw(path, delete_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT)
-	         : unlink(path)) != 0)
-		fail_errno("delete", path);
-	sync_folder_of(path);
-}
 
 static int sync_entry(const char *path, const struct stat *file, int type, struct FTW *position)
 {
@@ -80,7 +58,7 @@ void firmware_keep(const struct disk_list *list)
 		if (path_exists(names.kept) || !path_exists(names.path))
 			continue;
 		copy_to_pending(names.path, &names);
-		disk_rename(DISK_FILE, names.pending, names.kept);
+		file_rename(names.pending, names.kept);
 	}
 }
 
@@ -95,14 +73,16 @@ void firmware_recover(const struct disk_list *list)
 {
 	struct names names;
 	for (size_t i = 0; next(list, &i, &names);) {
+		if (!path_exists(names.origin) && is_snapshot(list))
+			fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", names.origin);
 		if (!path_exists(names.origin))
 			continue;
 		copy_to_pending(names.origin, &names);
 		if (path_exists(names.kept))
 			file_delete(names.path);
 		else if (path_exists(names.path))
-			disk_rename(DISK_FILE, names.path, names.kept);
-		disk_rename(DISK_FILE, names.pending, names.path);
+			file_rename(names.path, names.kept);
+		file_rename(names.pending, names.path);
 	}
 }
 
@@ -114,6 +94,6 @@ void firmware_unrecover(const struct disk_list *list)
 		if (!path_exists(names.kept))
 			continue;
 		file_delete(names.path);
-		disk_rename(DISK_FILE, names.kept, names.path);
+		file_rename(names.kept, names.path);
 	}
 }

@@ -317,11 +317,16 @@ void copy_fetch(const struct disk_list *list, uint64_t offset)
 static void pull_all(const struct disk_list *list, bool updates)
 {
 	struct progress progress = {0};
-	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++)
-		progress.total_bytes += holes_count(disk) ? disk->size_bytes : disk->data_bytes;
-	for (uint32_t i = 0; i < list->count; i++)
-		pull_disk(list, i, 0, updates, &progress);
-	if (!list->live)
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		if (!disk->shares)
+			progress.total_bytes +=
+			    holes_count(disk) ? disk->size_bytes : disk->data_bytes;
+	}
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (!list->disks[i].shares)
+			pull_disk(list, i, 0, updates, &progress);
+	}
+	if (!list->live && !is_snapshot(list))
 		targets_publish(list);
 }
 

@@ -12,6 +12,7 @@
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/verify.h"
+#include "node/hand/volume/volume.h"
 
 #define HOLE_MAX                                                                                   \
 	((uint64_t)256 << 20) /* of one message, so that the target can report progress            \
@@ -206,13 +207,15 @@ void copy_send(const struct disk_list *list, uint32_t index)
 	struct sender s = {.rate_bytes = list->rate_bytes};
 	struct extent request;
 	send_begin();
-	logical_activate(&disk->from, false);
+	disk_activate(&disk->from, false);
 	if (list->live) {
 		changes_keep_tracking(list);
 		image_open_changing(disk->from.path, &s.image);
 	} else {
 		image_open_source(disk->from.path, disk->from.qcow2 && !disk->verbatim, &s.image);
 	}
+	if (disk->padded)
+		s.image.size_bytes = smaller(s.image.size_bytes, disk->size_bytes);
 	if (s.image.size_bytes != disk->size_bytes)
 		fail("'%s' has changed its size during the copy", disk->from.path);
 	if (send_accept(disk->size_bytes, &request)) {

@@ -1,7 +1,6 @@
 /*
  * sources.c: inspects the source disks, renames them after a move, and deletes the renamed ones.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,37 +10,8 @@
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "node/hand/copy/secondary.h"
+#include "node/hand/volume/volume.h"
 #include "proto/text/shell.h"
-
-#define CLOSE_WAIT_S 5 /* about as long as lvremove waits */
-
-/* udev opens a logical volume briefly after each change. */
-static void require_closed(const char *path)
-{
-	for (int waited = 0; logical_look(path, "").open; waited++) {
-		if (waited == CLOSE_WAIT_S)
-			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
-			          "'%s' is in use: check with fuser and lsblk on its node", path);
-		sleep(1);
-	}
-}
-
-static void inspect_logical(const struct disk_list *list, struct disk_copy *disk)
-{
-	const struct disk_end *from = &disk->from;
-	logical_activate(from, from->shared && !list->live);
-	struct logical_volume volume = logical_look(from->path, from->tag);
-	if (volume.open && !list->live)
-		require_closed(from->path);
-	if (from->tag[0] != '\0' && !volume.tagged)
-		fail("'%s' is not the recorded volume, since it lacks the tag %s", from->path,
-		     from->tag);
-	if (list->move && volume.has_snapshots)
-		fail("'%s' has snapshots, which cannot be moved: remove them first (essaim volume "
-		     "list)",
-		     from->path);
-	disk->data_bytes = volume.data_bytes;
-}
 
 static void inspect_size(struct disk_copy *disk)
 {
@@ -106,24 +76,34 @@ static void inspect_qcow2(const struct disk_list *list, struct disk_copy *disk)
 	json_decref(info);
 }
 
+static void inspect_contents(const struct disk_list *list, struct disk_copy *disk)
+{
+	struct secondary copy;
+	if (secondary_find(disk->from.path, &copy)) {
+		memcpy(disk->from.path, copy.backing, sizeof disk->from.path);
+		disk->size_bytes = disk->data_bytes = copy.size_bytes;
+	} else {
+		inspect_size(disk);
+		if (!source_may_be_used(list, disk))
+			require_no_writer(disk->from.path);
+	}
+	if (disk->from.qcow2)
+		inspect_qcow2(list, disk);
+	if (disk->shares && !disk->verbatim)
+		fail("'%s' has got a backing file meanwhile: try again", disk->from.path);
+}
+
 void sources_inspect(const struct disk_list *list)
 {
 	for (uint32_t i = 0; i < list->count; i++) {
 		struct disk_copy disk = list->disks[i];
-		if (disk.from.kind == DISK_LVM)
-			inspect_logical(list, &disk);
-		struct secondary copy;
-		if (secondary_find(disk.from.path, &copy)) {
-			memcpy(disk.from.path, copy.backing, sizeof disk.from.path);
-			disk.size_bytes = disk.data_bytes = copy.size_bytes;
-		} else {
-			inspect_size(&disk);
-			if (!list->live)
-				require_no_writer(disk.from.path);
-		}
 		disk.verbatim = disk.from.qcow2 == disk.to.qcow2;
-		if (disk.from.qcow2)
-			inspect_qcow2(list, &disk);
+		if (disk.from.kind == DISK_LVM)
+			logical_inspect(list, &disk);
+		if (disk.from.kind != DISK_LVM || !disk.shares) /* It may stay inactive. */
+			inspect_contents(list, &disk);
+		if (disk.padded)
+			disk.size_bytes = list->disks[i].size_bytes;
 		printf("%llu %llu %d ", (unsigned long long)disk.size_bytes,
 		       (unsigned long long)(disk.data_bytes < disk.size_bytes ? disk.data_bytes
 		                                                              : disk.size_bytes),
@@ -131,31 +111,17 @@ void sources_inspect(const struct disk_list *list)
 	}
 }
 
-static bool exists(enum disk_kind kind, const char *path)
+static bool exists(const struct disk_end *end)
 {
-	return kind == DISK_LVM ? logical_look(path, "").exists : path_exists(path);
+	return driver_of(end)->exists(end->path);
 }
 
 void sources_observe(const struct disk_list *list)
 {
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		if (!exists(disk->from.kind, disk->from.path))
+		if (!exists(&disk->from))
 			fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", disk->from.path);
 	}
-}
-
-void disk_rename(enum disk_kind kind, const char *path, const char *new_path)
-{
-	if (kind == DISK_LVM) {
-		logical_rename(path, new_path);
-		return;
-	}
-	int status = renameat2(AT_FDCWD, path, AT_FDCWD, new_path, RENAME_NOREPLACE);
-	if (status < 0 && errno == EINVAL && !path_exists(new_path)) /* NFS has no such flag */
-		status = rename(path, new_path);
-	if (status < 0)
-		fail_errno("rename", path);
-	sync_folder_of(path);
 }
 
 /* A deleted machine has no state if it never ran, and may have lost a disk. */
@@ -166,15 +132,15 @@ void sources_keep(const struct disk_list *list)
 		const struct disk_end *from = &list->disks[i].from;
 		if (!disk_kept_path(list, i, kept))
 			continue;
-		if (!exists(from->kind, kept)) {
-			if (list->deleted[0] != '\0' && !exists(from->kind, from->path))
+		if (!driver_of(from)->exists(kept)) {
+			if (list->deleted[0] != '\0' && !exists(from))
 				continue;
 			if (access(from->path, F_OK) == 0 && !is_state_folder(from->path))
 				require_no_writer(from->path);
-			disk_rename(from->kind, from->path, kept);
+			driver_of(from)->rename(from->path, kept);
 		}
-		if (from->kind == DISK_LVM && from->shared)
-			logical_deactivate(kept);
+		if (from->shared)
+			driver_of(from)->deactivate(kept);
 	}
 	firmware_keep(list);
 }
@@ -184,8 +150,8 @@ void sources_restore(const struct disk_list *list)
 	char kept[DISK_KEPT_PATH_SIZE];
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct disk_end *from = &list->disks[i].from;
-		if (disk_kept_path(list, i, kept) && exists(from->kind, kept))
-			disk_rename(from->kind, kept, from->path);
+		if (disk_kept_path(list, i, kept) && driver_of(from)->exists(kept))
+			driver_of(from)->rename(kept, from->path);
 	}
 	firmware_delete(list);
 }
@@ -194,9 +160,8 @@ void sources_recover(const struct disk_list *list)
 {
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (strcmp(disk->from.path, disk->to.path) != 0 &&
-		    (exists(disk->from.kind, disk->from.path) ||
-		     !exists(disk->to.kind, disk->to.path)))
-			disk_rename(disk->from.kind, disk->from.path, disk->to.path);
+		    (exists(&disk->from) || !exists(&disk->to)))
+			driver_of(&disk->from)->rename(disk->from.path, disk->to.path);
 	}
 	firmware_recover(list);
 }
@@ -205,26 +170,9 @@ void sources_unrecover(const struct disk_list *list)
 {
 	firmware_unrecover(list);
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		if (!exists(disk->from.kind, disk->from.path) &&
-		    exists(disk->to.kind, disk->to.path))
-			disk_rename(disk->from.kind, disk->to.path, disk->from.path);
+		if (!exists(&disk->from) && exists(&disk->to))
+			driver_of(&disk->from)->rename(disk->to.path, disk->from.path);
 	}
-}
-
-/* Returns whether it exists. */
-static bool require_deletable(enum disk_kind kind, const char *path)
-{
-	if (kind != DISK_LVM) {
-		if (path_exists(path) && !is_state_folder(path))
-			require_no_user(path);
-		return path_exists(path);
-	}
-	struct logical_volume volume = logical_look(path, "");
-	if (volume.has_snapshots)
-		fail("'%s' has snapshots, which would be deleted with it: lvs lists them", path);
-	if (volume.open)
-		require_closed(path);
-	return volume.exists;
 }
 
 /* Prints the first disk of a storage that was not there. */
@@ -247,12 +195,13 @@ void sources_delete(const struct disk_list *list)
 	bool found[DISKS_MAX] = {0};
 	for (uint32_t i = 0; i < list->count; i++)
 		found[i] = disk_kept_path(list, i, kept[i]) &&
-		           require_deletable(list->disks[i].from.kind, kept[i]);
+		           driver_of(kept_end(list, i))->require_deletable(kept[i]);
 	for (uint32_t i = 0; i < list->count; i++) {
 		if (found[i])
-			(list->disks[i].from.kind == DISK_LVM ? logical_remove
-			                                      : file_delete)(kept[i]);
+			driver_of(kept_end(list, i))->remove(kept[i]);
 	}
+	if (is_snapshot(list) && list->remnant) /* Its files may still have their hidden names. */
+		targets_remove(list);
 	firmware_delete(list);
 	print_absent(list, found);
 }

@@ -3,11 +3,11 @@
  * thin disks there would be paused.
  */
 #include <stdio.h>
-#include <sys/statvfs.h>
 
 #include "actions/engine/verb.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
+#include "node/hand/volume/volume.h"
 
 /* Bytes between two measurements. Measuring a pool runs lvs. */
 #define FOLDER_STEP_MAX ((uint64_t)4 << 20)
@@ -16,29 +16,11 @@
 
 #define SHORTAGE "the copy was stopped because '%s%s' on the target has only %s left"
 
-struct space space_of(const struct disk_end *end)
-{
-	char folder[DISK_KEPT_PATH_SIZE];
-	struct statvfs system;
-	if (end->kind == DISK_LVM && end->pool[0] != '\0') {
-		struct logical_volume pool = logical_pool(end);
-		return (struct space){pool.size_bytes - pool.data_bytes,
-		                      disks_headroom(pool.size_bytes)};
-	}
-	if (end->kind != DISK_FILE)
-		return (struct space){UINT64_MAX, 0};
-	folder_of(end->path, folder);
-	if (statvfs(folder, &system) < 0)
-		fail_errno("measure the free space of", folder);
-	return (struct space){(uint64_t)system.f_bavail * system.f_frsize,
-	                      disks_headroom((uint64_t)system.f_blocks * system.f_frsize)};
-}
-
 /* Returns how much can be written before the next measurement, or 0 with the reason in `why`. */
 static uint64_t next_step(const struct disk_end *end, struct step_why *why)
 {
 	char folder[DISK_KEPT_PATH_SIZE], left[SIZE_SAID];
-	struct space space = space_of(end);
+	struct space space = driver_of(end)->space(end);
 	if (space.free_bytes < space.headroom_bytes) {
 		folder_of(end->path, folder);
 		verdict_why(why, STEP_FAILED, SHORTAGE ": " DISKS_SPACE_ADVICE, folder, end->pool,

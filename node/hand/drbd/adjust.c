@@ -85,6 +85,16 @@ void leave_former_peer(const struct resource *resource)
 	run(WORDS("drbdsetup", "disconnect", local, remote));
 }
 
+/* A new connection takes this from the resource file. */
+static void apply_timeouts(const struct resource *resource)
+{
+	char option[24];
+	say(option, sizeof option, "--ping-int=%d",
+	    has_fast_guest(resource) ? FAST_PING_S : PING_S);
+	if (read_live(resource).local[0] != '\0')
+		run(WORDS("drbdadm", "net-options", option, resource->row.name));
+}
+
 static int change_peer(const struct resource *resource, char **arguments)
 {
 	resource_lock(resource);
@@ -108,6 +118,7 @@ void resize_alone(const struct resource *resource, uint64_t size)
 {
 	char option[32];
 	say(option, sizeof option, "--size=%llus", (unsigned long long)size / 512);
+	require_moving_requests(resource);
 	run(WORDS("drbdsetup", "resize", resource->minor, option, "--assume-peer-has-space"));
 	if (device_bytes(resource->row.minor) != size)
 		fail("%s has not taken its size of %llu bytes: dmesg | grep drbd", resource->device,
@@ -167,8 +178,10 @@ static int adjust(const struct resource *resource, char **arguments)
 	    strcmp(read_live(resource).backing, retired->backing) == 0)
 		resource_down(resource);
 	resource_up(resource);
-	if (resource->row.kind == DRBD_PER_DISK)
+	if (resource->row.kind == DRBD_PER_DISK) {
 		leave_former_peer(resource);
+		apply_timeouts(resource);
+	}
 	grow(resource);
 	return DRBD_EXIT_DONE;
 }

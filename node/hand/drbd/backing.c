@@ -10,6 +10,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "node/hand/common/lvcreate.h"
 #include "node/hand/drbd/copies.h"
 
 #define WIPED_BYTES (1U << 20) /* partition tables and the signatures that drbdmeta looks for */
@@ -18,7 +19,7 @@
 
 /* The arguments that LVM needs, from the path /dev/GROUP/NAME. */
 struct volume_words {
-	char group[DEVICE_PATH_MAX + 1], pool[2 * DEVICE_PATH_MAX + 2], size[24];
+	char group[DEVICE_PATH_MAX + 1], size[24];
 	const char *name;
 };
 
@@ -31,7 +32,6 @@ static struct volume_words words_for(const struct resource *resource, uint64_t s
 		refuse("essaim did not create the disk of '%s'", resource->row.name);
 	words.name = slash + 1;
 	say(words.group, sizeof words.group, "%.*s", (int)(slash - group), group);
-	say(words.pool, sizeof words.pool, "%s/%s", words.group, resource->own->pool);
 	say(words.size, sizeof words.size, "%llub", (unsigned long long)drbd_backing_size(size));
 	return words;
 }
@@ -97,13 +97,15 @@ static void refuse_second_copy(const struct resource *resource)
 static void create_volume(const struct resource *resource)
 {
 	struct volume_words words = words_for(resource, resource->row.size);
-	bool thin = resource->own->pool[0] != '\0', created;
+	const struct lvm_create create = {
+	    .group = words.group,
+	    .name = words.name,
+	    .pool = resource->own->pool[0] != '\0' ? resource->own->pool : NULL,
+	    .bytes = drbd_backing_size(resource->row.size),
+	    .tag = resource->own->tag};
+	bool created;
 	char reason[512];
-	say(reason, sizeof reason, "%s",
-	    run_try(WORDS("lvm", "lvcreate", "--yes", "--addtag", resource->own->tag, "-n",
-	                  words.name, thin ? "-V" : "-L", words.size, thin ? "-T" : words.group,
-	                  thin ? words.pool : NULL),
-	            &created));
+	say(reason, sizeof reason, "%s", run_try(lvcreate_words("lvm", &create), &created));
 	if (created)
 		return;
 	if (!backing_exists(resource)) {
@@ -133,17 +135,39 @@ static bool wipe(const char *path, bool also_start)
 	return wiped;
 }
 
-void backing_create(const struct resource *resource)
+static void initialize(const struct resource *resource, bool blank)
 {
 	const char *path = resource->own->backing;
 	bool nine = module_version() == 9;
-	create_volume(resource);
-	if (!wipe(path, true))
+	if (!wipe(path, blank))
 		fail("cannot initialize %s: %s", path, strerror(errno));
 	/* The copy that a replacement supersedes may still be attached under the minor. */
 	const char *minor = resource->row.phase == DRBD_BUILDING ? resource->minor : "-";
 	run(WORDS("drbdmeta", "--force", minor, nine ? "v09" : "v08", path, "internal", "create-md",
 	          nine ? "1" : NULL));
+}
+
+void backing_create(const struct resource *resource)
+{
+	create_volume(resource);
+	initialize(resource, true);
+}
+
+void backing_clone(const struct resource *resource, const char *origin)
+{
+	struct volume_words words = words_for(resource, resource->row.size);
+	struct lvm_name from;
+	if (!lvm_name_from_path(origin, &from) || strcmp(from.group, words.group) != 0)
+		refuse("%s is not in the volume group '%s'", origin, words.group);
+	const struct lvm_create create = {.group = words.group,
+	                                  .name = words.name,
+	                                  .origin = from.volume,
+	                                  .thin = true,
+	                                  .writable = true,
+	                                  .tag = resource->own->tag};
+	run(lvcreate_words("lvm", &create));
+	resource_activate(resource);
+	initialize(resource, false);
 }
 
 void backing_remove(const struct resource *resource, enum backing_choice which)

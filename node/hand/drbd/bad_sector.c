@@ -105,7 +105,7 @@ static void record_outdated_peer(const struct resource *resource)
 	metadata_set_fields(resource, ":::::::::1");
 }
 
-bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
+bool bad_sector_attach(const struct resource *resource, struct drbd_local local, bool own_guest)
 {
 	const char *name = resource->row.name;
 	if (!is_last_good_copy(resource, &local)) {
@@ -116,7 +116,7 @@ bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 	if (bad.count == 0)
 		return false;
 	bad_sector_report(bad.offsets[0]);
-	if (local.peer_primary) {
+	if (local.peer_primary && !(own_guest && local.primary)) {
 		attach_for_peer(resource, &bad, &local);
 		return true;
 	}

@@ -9,7 +9,7 @@
 /* ---- bad_sector.c ---- */
 
 /* Attaches the last good copy if it has a bad sector, and fails the requests for that sector. */
-bool bad_sector_attach(const struct resource *resource, struct drbd_local local);
+bool bad_sector_attach(const struct resource *resource, struct drbd_local local, bool own_guest);
 /* Refuses while that sector is unreadable, because a resync would only ruin the other copy. */
 void bad_sector_refuse_resync(const struct resource *resource);
 /* The copy has been replaced, or overwritten by a resync. */

@@ -50,7 +50,13 @@ void restore_role(const struct resource *resource, const char *role)
 
 /* ---- a new resource ---- */
 
-static int create(const struct resource *resource, char **arguments)
+void notes_remove_all(const char *name)
+{
+	for (enum note note = 0; note < NOTES; note++)
+		note_remove(name, note);
+}
+
+int create_empty_copy(const struct resource *resource, char **arguments)
 {
 	module_version();
 	/* The name, minor and port of a new volume have just come from a survey. */
@@ -59,8 +65,7 @@ static int create(const struct resource *resource, char **arguments)
 	backing_create(resource);
 	if (resource->row.phase != DRBD_BUILDING)
 		return DRBD_EXIT_DONE;
-	for (enum note note = 0; note < NOTES; note++) /* of an earlier resource of that name */
-		note_remove(resource->row.name, note);
+	notes_remove_all(resource->row.name);
 	if (!resource->peer->missing && !thin_pool_zeroes(resource))
 		thin_require_room(resource, resource->row.size, 0);
 	return DRBD_EXIT_DONE;
@@ -99,8 +104,8 @@ static int first_sync(const struct resource *resource, char **arguments)
 	if (blank && strcmp(arguments[0], "skip") == 0) {
 		run(WORDS("drbdadm", "new-current-uuid", "--clear-bitmap", first_volume(resource)));
 	} else if (blank) {
-		if (thin_exposes_old_data(
-			resource)) { /* The resync allocates only the other copy. */
+		/* The resync allocates only the other copy. */
+		if (strcmp(arguments[0], "full") == 0 && thin_exposes_old_data(resource)) {
 			thin_fill_with_zeros(resource);
 			wait_connected(resource);
 		}
@@ -203,7 +208,7 @@ static int create_replacement(const struct resource *resource, char **arguments)
 		if (backing_ends_with_metadata(resource))
 			return DRBD_EXIT_DONE;
 	}
-	create(resource, arguments);
+	create_empty_copy(resource, arguments);
 	thin_require_room(resource, resource->row.size, number_argument(arguments[0]));
 	return DRBD_EXIT_DONE;
 }
@@ -267,9 +272,10 @@ const struct helper_word build_words[] = {
      .arguments_min = 2,
      .arguments_max = 3,
      .without_resource = true},
-    {.name = "create", .run = create},
+    {.name = "create", .run = create_empty_copy},
+    {.name = "create-clone", .run = create_clone, .arguments_min = 3, .arguments_max = 4},
     {.name = "start", .run = start},
-    /* full|skip: "skip" if both new volumes read as zeros. */
+    /* full|send|skip: "send" if this volume has data, "skip" if both have the same. */
     {.name = "first-sync", .run = first_sync, .arguments_min = 1, .arguments_max = 1},
     {.name = "make-primary", .run = make_primary},
     {.name = "make-secondary", .run = make_secondary},

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "actions/drbd/drbd_takeover.h"
 #include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
@@ -66,6 +67,8 @@ static int bring_up(const struct resource *resource, char **arguments)
 	if (was_up && resource->row.kind == DRBD_PER_DISK)
 		apply_new_options(resource);
 	note_for_shutdown(resource);
+	if (has_fast_guest(resource))
+		puts(DRBD_FAST_KEY "=yes");
 	if (note_exists(resource->row.name, NOTE_PAUSED))
 		bad_sector_report(note_value(resource->row.name, NOTE_PAUSED));
 	return DRBD_EXIT_DONE;
@@ -195,6 +198,19 @@ static bool was_target_of(const struct resource *resource, const char *generatio
 	       (metadata_generation(resource).current | 1) == (strtoull(generation, NULL, 16) | 1);
 }
 
+/*
+ * A Primary gets its disk back only with the generation that it has served, so this copy is ahead.
+ * Its bad sector detaches it again before the daemon can see that. Without the mark, the failed
+ * read would stay frozen, and DRBD 8.4 loses it or crashes at the next connection.
+ */
+static bool returns_as_last_good_copy(const struct resource *resource,
+                                      const struct drbd_local *local)
+{
+	return local->primary && local->peer_diskless && resource->peer->outdated == 0 &&
+	       note_exists(resource->row.name, NOTE_PAUSED) &&
+	       metadata_generation(resource).bitmap > 1;
+}
+
 static int attach(const struct resource *resource, char **arguments)
 {
 	/* Before the lock is taken, because the disk may hang. */
@@ -203,9 +219,10 @@ static int attach(const struct resource *resource, char **arguments)
 	struct drbd_local local = resource_lock(resource);
 	if (!local.diskless || has_failed_io(resource, &local))
 		return DRBD_EXIT_DONE;
-	if (arguments[0] != NULL && !was_target_of(resource, arguments[0]))
+	bool own_guest = arguments[0] != NULL && strcmp(arguments[0], "own-guest") == 0;
+	if (arguments[0] != NULL && !own_guest && !was_target_of(resource, arguments[0]))
 		refuse("the newest data is on the other host, which is not connected");
-	if (bad_sector_finish(resource) || bad_sector_attach(resource, local))
+	if (bad_sector_finish(resource) || bad_sector_attach(resource, local, own_guest))
 		return DRBD_EXIT_DONE;
 	/* Until it has been down, DRBD 8.4 insists on the size that it last saw on the peer. */
 	uint64_t size = resource->row.least_size;
@@ -214,7 +231,10 @@ static int attach(const struct resource *resource, char **arguments)
 		resource_down(resource);
 		resource_up(resource);
 	} else {
+		bool ahead = returns_as_last_good_copy(resource, &local);
 		resource_attach(resource, &local);
+		if (ahead)
+			ledger_report(resource->row.name);
 	}
 	return DRBD_EXIT_DONE;
 }

@@ -20,6 +20,8 @@ enum backing_choice { BACKING_CURRENT = 1, BACKING_EARLIER = 2, BACKING_ALL = 3 
 
 /* Creates the volume, or takes the one with the row's tag, and gives it fresh metadata. */
 void backing_create(const struct resource *resource);
+/* The same as a thin snapshot of `origin`, whose data stays. */
+void backing_clone(const struct resource *resource, const char *origin);
 /* Removes only volumes with the row's tag. */
 void backing_remove(const struct resource *resource, enum backing_choice which);
 /* Refuses unless the volume can grow to hold `size` bytes of data. */
@@ -78,6 +80,13 @@ void compare_ends(const struct resource *resource);
 struct resource_state state_next(const struct resource *resource);
 /* For DRBD 8.4. It also answers while the disk holds up drbdsetup. True if the resource is down. */
 bool glance_is_suspended(const struct resource *resource);
+bool glance_is_cut_off(const struct resource *resource);
+/*
+ * Call this just before an attachment or a resize. Unless I/O is frozen already, DRBD 8.4 then
+ * waits for the open requests under a lock that every drbdsetup needs. If a dead link freezes those
+ * requests meanwhile, no command can end the wait.
+ */
+void require_moving_requests(const struct resource *resource);
 /* The number of requests that DRBD 8.4 has sent to its disk and that have not ended. */
 unsigned long glance_disk_requests(const struct resource *resource);
 /* These fail if the peer stays away for a minute. The second reports progress. */
@@ -89,8 +98,12 @@ bool state_is_verifying(const struct resource_state *state);
 /* The bytes that a running verification has compared; 0 if the kernel does not say. */
 uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state);
 
-/* ---- build.c ---- */
+/* ---- build.c and clone.c ---- */
 
+int create_empty_copy(const struct resource *resource, char **arguments);
+int create_clone(const struct resource *resource, char **arguments);
+/* For a new resource: an earlier one may have had its name. */
+void notes_remove_all(const char *name);
 /* drbdadm's name for the resource's only volume. Valid until the next call. */
 const char *first_volume(const struct resource *resource);
 void connect_if_alone(const struct resource *resource);

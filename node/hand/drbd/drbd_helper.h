@@ -19,6 +19,10 @@
 #define STATE_FOLDER "/var/lib/drbd"
 #define RUN_FOLDER "/run/essaim-drbd" /* debian/essaim-maintain reads its *.row files */
 
+/* An idle connection is probed this often, and given up two seconds later. */
+#define PING_S 3
+#define FAST_PING_S 1
+
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* A managed resource as seen from this host. */
@@ -40,6 +44,7 @@ struct helper_word {
 	int (*run)(const struct resource *resource, char **arguments);
 	int arguments_min, arguments_max;
 	bool without_resource; /* runs once, with NULL */
+	const char *after;     /* a word that must first succeed for all resources */
 };
 
 /* The tables that main.c searches. */

@@ -81,6 +81,11 @@ void ledger_claim(const char *name)
 	note_remove(name, NOTE_UNUSED);
 }
 
+void ledger_report(const char *name)
+{
+	commit("outdate", json_pack("{s:s, s:s}", "name", name, "report", "yes"));
+}
+
 /* ---- the note of a failed disk ---- */
 
 bool resource_has_failed(const struct resource *resource)
@@ -134,12 +139,16 @@ static const char *handled_resource(void)
 static int fence_peer(const struct resource *none, char **arguments)
 {
 	const char *name = handled_resource();
+	struct resource resource = {0};
+	say(resource.row.name, sizeof resource.row.name, "%s", name);
+	fast_guest_pause(&resource);
 	int fd = lock_file(name, "handler");
 	if (ftruncate(fd, 0) != 0)
 		refuse("cannot write to " FENCE_FOLDER ": %s", strerror(errno));
 	ledger_claim(name);
 	if (ftruncate(fd, 1) != 0)
 		refuse("cannot write to " FENCE_FOLDER ": %s", strerror(errno));
+	fast_guest_continue(&resource);
 	return HANDLER_PEER_IS_OUTDATED;
 }
 
@@ -213,8 +222,7 @@ static int report_peer(const struct resource *resource, char **arguments)
 	struct drbd_local local =
 	    drbd_local_of(resource_report_with_generation(resource->row.name));
 	if (drbd_peer_misses_writes(&local))
-		commit("outdate",
-		       json_pack("{s:s, s:s}", "name", resource->row.name, "report", "yes"));
+		ledger_report(resource->row.name);
 	return DRBD_EXIT_DONE;
 }
 
@@ -248,6 +256,7 @@ const struct helper_word fence_words[] = {
     {.name = "fence-peer", .run = fence_peer, .without_resource = true},
     {.name = "local-io-error", .run = local_io_error, .without_resource = true},
     {.name = "forget-failure", .run = forget_failure, .arguments_max = 1},
+    {.name = "watch-guest", .run = watch_guest, .arguments_max = 2},
     {.name = "resume", .run = resume},
     {.name = "force-resume", .run = force_resume},
     {.name = "report-peer", .run = report_peer},

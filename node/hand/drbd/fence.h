@@ -8,8 +8,14 @@
  *     promote           makes it Primary; without the peer, only after a claim
  *     promote-second    the same, beside the source of a live migration
  *     take-over         the same, after cutting off a Primary whose machine has stopped
+ *     supersede         the same for a fast guest; first `may-supersede` and `isolate` for all
+ *     may-supersede     refuses a connected Primary, and a copy that could not be promoted
+ *     isolate           disconnects by force, and checks that again
+ *     discard [UUID]    kills the old instance of a fast guest, then does `fail-io`
+ *     watch-guest [UUID [running|cut-off]]  names the fast guest, and pauses or continues it
  *     demote            makes it Secondary
  *     fail-io           ends frozen requests with errors; the next `demote` restores the disk
+ *     fail-io idle      the same without a disk, even if the peer has the data
  *     share, unshare    allows and forbids two primaries
  *     reconnect [shared]  connects it if it is StandAlone; during a migration, with two primaries
  *     reconnect cautious  the same, unless this host has taken over: the peer may still be Primary
@@ -20,6 +26,7 @@
  *     announce          sends this copy's generation to a Primary that has no disk
  *     thaw-peer         the same for the other host, after that has attached its own disk
  *     attach [UUID]     attaches a detached disk that can be read, if it was that resync's target
+ *     attach own-guest  the same during a migration, on the host where the guest executes
  *     use-copy          makes an Outdated disk UpToDate, and forgets that it has failed
  *     revive            the same for the copy that `drbd replace` has retired
  *     rewind            drops a generation in which nothing was written, which ends a split brain
@@ -60,5 +67,20 @@ void resource_forget_failure(const struct resource *resource);
 bool has_failed_io(const struct resource *resource, const struct drbd_local *local);
 /* Returns only if the ledger has committed that the peer is outdated. */
 void ledger_claim(const char *name);
+/* The same for a copy that has gone on alone already. */
+void ledger_report(const char *name);
+
+/* ---- fast_guest.c; the resource needs only its name ---- */
+
+bool has_fast_guest(const struct resource *resource);
+/* NULL: it has none. */
+void fast_guest_name(const struct resource *resource, const char *uuid);
+/* Leaves a process behind that continues the guest when the freeze ends. */
+void fast_guest_pause(const struct resource *resource);
+void fast_guest_continue(const struct resource *resource);
+/* After another user of its cgroup has thawed it. */
+void fast_guest_renew_pause(const struct resource *resource);
+void fast_guest_kill(const struct resource *resource);
+int watch_guest(const struct resource *resource, char **arguments);
 
 #endif

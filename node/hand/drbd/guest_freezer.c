@@ -8,9 +8,10 @@
 #include <unistd.h>
 
 #include "node/hand/drbd/bad_sector.h"
+#include "node/hand/drbd/fence.h"
 
 #define DRBD_MAJOR 147
-#define GUEST_CGROUPS "/sys/fs/cgroup/{machine.slice/*.scope,*/*/lxc.payload.*,*/*/*/lxc.payload.*}"
+#define GUEST_CGROUPS "/sys/fs/cgroup/{machine.slice/*.scope,{*/*,*/*/*,*/*/*/*}/lxc.payload.*}"
 
 static bool may_use_device(const struct resource *resource, const char *cgroup)
 {
@@ -55,5 +56,6 @@ void guests_thaw(const struct resource *resource)
 		file_set_number(path, 0);
 	}
 	fclose(in);
+	fast_guest_renew_pause(resource);
 	marker_remove(resource, "frozen");
 }

@@ -26,12 +26,12 @@ static const struct helper_word *find_word(const char *name)
 	return NULL;
 }
 
-static int run_for_each(const struct helper_word *word, char **arguments)
+static int run_for_each(const struct helper_word *word, char **arguments, struct bytes input)
 {
-	static uint8_t text[PROGRAM_INPUT_MAX];
-	struct bytes input = {text, fread(text, 1, sizeof text, stdin)};
 	struct resource resource;
 	int side, status = DRBD_EXIT_DONE;
+	if (word->after != NULL)
+		status = run_for_each(find_word(word->after), arguments, input);
 	while (status == DRBD_EXIT_DONE && input.size > 0) {
 		if (!drbd_call_take(&input, &resource.row, &side))
 			refuse("essaim-drbd needs a valid resource on its standard input");
@@ -52,5 +52,9 @@ int main(int argc, char **argv)
 	const struct helper_word *word = argc < 2 ? NULL : find_word(argv[1]);
 	if (word == NULL || argc - 2 < word->arguments_min || argc - 2 > word->arguments_max)
 		refuse("usage: essaim-drbd WORD ...: a helper of essaim-hand, see essaim-hand(8)");
-	return word->without_resource ? word->run(NULL, argv + 2) : run_for_each(word, argv + 2);
+	if (word->without_resource)
+		return word->run(NULL, argv + 2);
+	static uint8_t text[PROGRAM_INPUT_MAX];
+	return run_for_each(word, argv + 2,
+	                    (struct bytes){text, fread(text, 1, sizeof text, stdin)});
 }

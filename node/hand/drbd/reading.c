@@ -29,6 +29,41 @@ static struct drbd_local local_state(const struct resource *resource)
 	return local;
 }
 
+/* In KiB. It counts the peer's writes and a resync, but not DRBD's metadata. */
+static json_int_t written_to(const char *name)
+{
+	uint64_t count = 0;
+	const char *at =
+	    strstr(run(WORDS("drbdsetup", "events2", "--now", "--statistics", name)), WRITTEN);
+	const char *digits = at == NULL ? "" : at + strlen(WRITTEN);
+	if (!decimal_scan(&digits, &count))
+		fail("'drbdsetup events2' does not count the writes to '%s'", name);
+	return (json_int_t)count;
+}
+
+/* It has one more than that count at the last `allow-read`, if the copies were in sync then. */
+static const char *count_path(const char *name)
+{
+	static char path[PATH_MAX];
+	say(path, sizeof path, RUN_FOLDER "/%s.written", name);
+	return path;
+}
+
+bool is_unwritten_since_permit(const char *name)
+{
+	return file_number(count_path(name)) == (uint64_t)written_to(name) + 1;
+}
+
+static void note_count(const char *name, bool in_sync)
+{
+	unlink(count_path(name));
+	FILE *out = in_sync ? fopen(count_path(name), "we") : NULL;
+	if (out == NULL)
+		return;
+	fprintf(out, "%lld\n", (long long)written_to(name) + 1);
+	fclose(out);
+}
+
 static int allow_read(const struct resource *resource, char **arguments)
 {
 	char title[DRBD_TITLE_SIZE];
@@ -43,19 +78,8 @@ static int allow_read(const struct resource *resource, char **arguments)
 		       drbd_title(&resource->row, title), obstacle, name);
 	if (symlink(name, path) != 0)
 		refuse("cannot create %s: %s", path, strerror(errno));
+	note_count(name, local.in_sync);
 	return DRBD_EXIT_DONE;
-}
-
-/* In KiB. It counts the peer's writes and a resync, but not DRBD's metadata. */
-static json_int_t written_to(const char *name)
-{
-	uint64_t count = 0;
-	const char *at =
-	    strstr(run(WORDS("drbdsetup", "events2", "--now", "--statistics", name)), WRITTEN);
-	const char *digits = at == NULL ? "" : at + strlen(WRITTEN);
-	if (!decimal_scan(&digits, &count))
-		fail("'drbdsetup events2' does not count the writes to '%s'", name);
-	return (json_int_t)count;
 }
 
 /* The ledger's row may name another volume while a copy is being replaced. */

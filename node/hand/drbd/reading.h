@@ -15,4 +15,7 @@
 
 extern const struct helper_word reading_words[];
 
+/* Whether it was in sync at the last `allow-read`, and nothing has been written since. */
+bool is_unwritten_since_permit(const char *name);
+
 #endif

@@ -12,6 +12,7 @@
 
 #include "actions/drbd/recover_steps.h"
 #include "actions/storage/lvm.h"
+#include "node/hand/common/lvcreate.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/recover.h"
 #include "proto/text/text.h"
@@ -154,7 +155,7 @@ static bool is_listed(const char *identities, const struct split_part *part)
 static void create_copy(const struct resource *resource, json_t *record, const struct place *place,
                         const struct split_part *part, bool write_back)
 {
-	char name[TEXT_MAX], path[TEXT_MAX], size[32], own_tag[TEXT_MAX];
+	char name[TEXT_MAX], path[TEXT_MAX], own_tag[TEXT_MAX];
 	json_t *copies = json_object_get(record, "copies");
 	unsigned long long number = resource->row.recovery;
 	size_t position = json_object_size(copies);
@@ -166,17 +167,19 @@ static void create_copy(const struct resource *resource, json_t *record, const s
 	if (lvm_name_check(name, &(struct error){0}) < 0) /* LVM reserves some names. */
 		say(name, sizeof name, "volume.%zu-undo%llu", position, number);
 	say(path, sizeof path, "/dev/%s/%s", place->group, name);
-	say(size, sizeof size, "%llub", (unsigned long long)part->size);
 	const char *undo_tag = tag_of_copies(resource);
 	say(own_tag, sizeof own_tag, TAG_COPY "%llu.%zu", number, position);
 	json_object_set_new(copies, part->name,
 	                    json_pack("{s:s, s:I, s:b}", "path", path, "identity",
 	                              (json_int_t)part->identity, "write_back", write_back));
 	record_save(resource, record);
-	bool thin = place->pool[0] != '\0';
-	run(WORDS("lvm", "lvcreate", "--yes", "-n", name, "--addtag", undo_tag, "--addtag", own_tag,
-	          "--addtag", TAG_PARTIAL, thin ? "-V" : "-L", size, place->group,
-	          thin ? "--thinpool" : NULL, place->pool));
+	const struct lvm_create create = {.group = place->group,
+	                                  .name = name,
+	                                  .pool = place->pool[0] != '\0' ? place->pool : NULL,
+	                                  .bytes = part->size,
+	                                  .tag = undo_tag,
+	                                  .more_tags = {own_tag, TAG_PARTIAL}};
+	run(lvcreate_words("lvm", &create));
 }
 
 WORD(word_allocate)

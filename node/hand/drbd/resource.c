@@ -16,6 +16,7 @@
 #include "actions/drbd/drbd_fence.h"
 #include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
+#include "node/hand/drbd/fence.h"
 #include "node/hand/drbd/metadata.h"
 
 #define FOLDER CONFIG_FOLDER
@@ -59,8 +60,9 @@ static void print_options(FILE *out, const struct drbd_row *row)
 }
 
 /* After a split brain, these policies discard only a side that has no changes. */
-static void print_net(FILE *out, const struct drbd_row *row)
+static void print_net(FILE *out, const struct resource *resource)
 {
+	const struct drbd_row *row = &resource->row;
 	fprintf(out,
 	        "\tnet {\n"
 	        "\t\tprotocol C;\n"
@@ -72,12 +74,13 @@ static void print_net(FILE *out, const struct drbd_row *row)
 	        "\t\tafter-sb-1pri consensus;\n"
 	        "\t\tafter-sb-2pri disconnect;\n"
 	        "\t\trr-conflict disconnect;\n"
-	        "\t\tping-int 3;\n"
+	        "\t\tping-int %d;\n"
 	        "\t\tping-timeout 20;\n"
 	        "\t\tconnect-int 3;\n"
 	        "\t\tsocket-check-timeout 2;\n"
 	        "\t\tmax-buffers 8192;\n",
-	        row->kind == DRBD_CLASSIC ? "yes" : "no", row->secret);
+	        row->kind == DRBD_CLASSIC ? "yes" : "no", row->secret,
+	        has_fast_guest(resource) ? FAST_PING_S : PING_S);
 	print_fencing(out, row, 9);
 	fputs("\t}\n", out);
 }
@@ -119,7 +122,7 @@ static char *file_text(const struct resource *resource, uint64_t device_size)
 	fprintf(out, HEADING "resource \"%s\" {\n\tdevice minor %u;\n\tmeta-disk internal;\n",
 	        (unsigned long long)row->operation, row->name, row->minor);
 	print_options(out, row);
-	print_net(out, row);
+	print_net(out, resource);
 	print_disk(out, resource, device_size);
 	if (row->kind == DRBD_PER_DISK)
 		fprintf(out,
@@ -342,6 +345,7 @@ void resource_attach(const struct resource *resource, const struct drbd_local *l
 	resource_prepare_disk(resource, local);
 	if (disconnects)
 		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	require_moving_requests(resource);
 	run(WORDS("drbdadm", "attach", resource->row.name));
 	if (disconnects)
 		resource_connect(resource, false);

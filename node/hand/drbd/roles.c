@@ -53,8 +53,27 @@ static void promote_connected(const struct resource *resource)
 		fail("the replication link broke during the promotion: essaim drbd show %s", name);
 }
 
-static int make_primary(const struct resource *resource, const struct drbd_local *local,
-                        bool second)
+/*
+ * The old host may be a Primary without a disk, with frozen writes that it would send at the next
+ * connection. DRBD refuses it if the generation has changed, but promoting a copy that is already
+ * ahead starts no new one. The price is a full resync of the old host's failed disk.
+ * DRBD does accept a Primary with an incomplete disk, so the note keeps this host disconnected.
+ */
+static void shut_out_diskless_primary(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	struct drbd_local local = drbd_local_of(resource_report_with_generation(name));
+	if (local.primary || !local.went_alone || module_version() != 8)
+		return;
+	if (!local.standalone)
+		run(WORDS("drbdadm", "disconnect", "--force", name));
+	run(WORDS("drbdsetup", "new-current-uuid", resource->minor));
+	note_write(name, NOTE_TAKEN, 0);
+}
+
+/* Returns whether the promotion needs a claim. */
+static bool require_promotable(const struct resource *resource, const struct drbd_local *local,
+                               bool second)
 {
 	char title[DRBD_TITLE_SIZE];
 	const char *name = resource->row.name;
@@ -79,10 +98,32 @@ static int make_primary(const struct resource *resource, const struct drbd_local
 			       title, name);
 		break;
 	case DRBD_CLAIM_FIRST:
-		ledger_claim(name);
-		break;
+		return true;
 	case DRBD_PROMOTE:
 		break;
+	}
+	return false;
+}
+
+/* The note keeps this host disconnected after a boot too. */
+static void shut_out_old_guest(const struct resource *resource, const struct drbd_local *local)
+{
+	if (!local->standalone)
+		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	if (note_exists(resource->row.name, NOTE_TAKEN))
+		return;
+	shut_out_diskless_primary(resource);
+	note_write(resource->row.name, NOTE_TAKEN, 0);
+}
+
+static int make_primary(const struct resource *resource, const struct drbd_local *local,
+                        bool second)
+{
+	const char *name = resource->row.name;
+	if (require_promotable(resource, local, second)) {
+		ledger_claim(name);
+		if (resource->peer->takeover != DRBD_TAKEOVER_NONE)
+			shut_out_old_guest(resource, local);
 	}
 	if (!local->primary && local->in_sync && resource->row.kind == DRBD_PER_DISK)
 		promote_connected(resource);
@@ -114,24 +155,6 @@ static int promote_second(const struct resource *resource, char **arguments)
 	return make_primary(resource, &local, true);
 }
 
-/*
- * The old host may be a Primary without a disk, with frozen writes that it would send at the next
- * connection. DRBD refuses it if the generation has changed, but promoting a copy that is already
- * ahead starts no new one. The price is a full resync of the old host's failed disk.
- * DRBD does accept a Primary with an incomplete disk, so the note keeps this host disconnected.
- */
-static void shut_out_diskless_primary(const struct resource *resource)
-{
-	const char *name = resource->row.name;
-	struct drbd_local local = drbd_local_of(resource_report_with_generation(name));
-	if (local.primary || !local.went_alone || module_version() != 8)
-		return;
-	if (!local.standalone)
-		run(WORDS("drbdadm", "disconnect", "--force", name));
-	run(WORDS("drbdsetup", "new-current-uuid", resource->minor));
-	note_write(name, NOTE_TAKEN, 0);
-}
-
 /* If only the old host's daemon died, its kernel is still connected and nobody demotes it. */
 static int take_over(const struct resource *resource, char **arguments)
 {
@@ -153,12 +176,41 @@ static int take_over(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+static int may_supersede(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = await_peer(resource);
+	if (local.peer_primary)
+		refuse("DRBD is still connected to its old host, so the guest may run there; "
+		       "start its essaimd, or switch that host off: essaim drbd show %s",
+		       resource->row.name);
+	require_promotable(resource, &local, false);
+	return DRBD_EXIT_DONE;
+}
+
+static int isolate(const struct resource *resource, char **arguments)
+{
+	if (!resource_lock(resource).standalone)
+		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	return may_supersede(resource, arguments);
+}
+
+/* After a fence or a declaration, the row has no takeover. */
+static int supersede(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = await_peer(resource);
+	if (resource->peer->takeover == DRBD_TAKEOVER_NONE && !local.connected)
+		return take_over(resource, arguments);
+	return make_primary(resource, &local, false);
+}
+
 /* A process with a frozen request cannot be killed. Without disk and peer, the request fails. */
 static int fail_io(const struct resource *resource, char **arguments)
 {
 	const char *name = resource->row.name;
 	struct drbd_local local = resource_lock(resource);
-	if (!local.primary || !local.suspended || (local.connected && drbd_reaches_data(&local)))
+	bool idle = arguments[0] != NULL && strcmp(arguments[0], "idle") == 0 && local.diskless;
+	if (!local.primary || !local.suspended ||
+	    (local.connected && drbd_reaches_data(&local) && !idle))
 		return DRBD_EXIT_DONE;
 	marker_set(resource, DETACHED);
 	if (!local.standalone)
@@ -167,6 +219,14 @@ static int fail_io(const struct resource *resource, char **arguments)
 		run(WORDS("drbdadm", "detach", "--force", name));
 	run(WORDS("drbdadm", "resume-io", name));
 	return DRBD_EXIT_DONE;
+}
+
+static int discard(const struct resource *resource, char **arguments)
+{
+	if (arguments[0] != NULL && !has_fast_guest(resource))
+		fast_guest_name(resource, arguments[0]);
+	fast_guest_kill(resource);
+	return fail_io(resource, arguments);
 }
 
 /* DRBD accepts the disk again only after the resource has been down. */
@@ -278,7 +338,11 @@ const struct helper_word role_words[] = {
     {.name = "promote", .run = promote},
     {.name = "promote-second", .run = promote_second},
     {.name = "take-over", .run = take_over},
-    {.name = "fail-io", .run = fail_io},
+    {.name = "may-supersede", .run = may_supersede},
+    {.name = "isolate", .run = isolate, .after = "may-supersede"},
+    {.name = "supersede", .run = supersede, .after = "isolate"},
+    {.name = "discard", .run = discard, .arguments_max = 1},
+    {.name = "fail-io", .run = fail_io, .arguments_max = 1},
     {.name = "demote", .run = demote},
     {.name = "use-copy", .run = use_copy},
     {.name = "prefer-copy", .run = prefer_copy},

@@ -78,6 +78,7 @@ static int resize(const struct resource *resource, char **arguments)
 		    (unsigned long long)resource->row.size / 512);
 		if (!state.primary)
 			run(WORDS("drbdadm", "primary", resource->row.name));
+		require_moving_requests(resource);
 		run(WORDS("drbdsetup", "resize", resource->minor, size));
 		state.primary = true;
 	}
@@ -213,6 +214,7 @@ static int receive_marked_blocks(const struct resource *resource, char **argumen
 	    require_current(resource).out_of_sync > 0) {
 		if (resource->row.kind == DRBD_PER_DISK)
 			note_write(name, NOTE_FAILED, 0);
+		require_moving_requests(resource);
 		run(WORDS("drbdadm", "detach", name));
 		sleep_ms(1000); /* The peer begins a generation when it learns of this. */
 		local = drbd_local_of(resource_report(name));

@@ -9,6 +9,7 @@
 
 #define PEER_PATIENCE (60 * SECOND)
 #define STALL_PATIENCE (600 * SECOND)
+#define REQUEST_PATIENCE (5 * SECOND)
 #define GLANCE_MS 50
 #define FAR_FROM_DONE (64U << 20) /* bytes; until then, frequent glances only take CPU time */
 
@@ -16,9 +17,15 @@
 struct glance {
 	char connection[32], roles[32], disks[40];
 	bool runs; /* Its I/O is not suspended. */
-	unsigned long verified_percent, disk_requests;
+	unsigned long verified_percent, disk_requests, open_requests;
 	uint64_t out_of_sync;
 };
+
+static unsigned long counter(const char *line, const char *key)
+{
+	const char *at = strstr(line, key);
+	return at == NULL ? 0 : strtoul(at + strlen(key), NULL, 10);
+}
 
 static void glance_at(const struct resource *resource, struct glance *out)
 {
@@ -38,8 +45,8 @@ static void glance_at(const struct resource *resource, struct glance *out)
 				       out->disks);
 			out->runs |= ours && strrchr(line, ' ')[1] == 'r';
 		} else if (ours && strstr(line, " oos:") != NULL) {
-			const char *local = strstr(line, " lo:");
-			out->disk_requests = local == NULL ? 0 : strtoul(local + 4, NULL, 10);
+			out->disk_requests = counter(line, " lo:");
+			out->open_requests = counter(line, " ap:");
 			out->out_of_sync = strtoull(strrchr(line, ':') + 1, NULL, 10) * 1024;
 		} else if (ours && verified != NULL) {
 			out->verified_percent = strtoul(verified + strlen(key), NULL, 10);
@@ -82,6 +89,31 @@ bool glance_is_suspended(const struct resource *resource)
 	struct glance glance;
 	glance_at(resource, &glance);
 	return !glance.runs;
+}
+
+bool glance_is_cut_off(const struct resource *resource)
+{
+	struct glance glance;
+	glance_at(resource, &glance);
+	return !glance.runs && strcmp(glance.roles, "ro:Primary/Unknown") == 0;
+}
+
+void require_moving_requests(const struct resource *resource)
+{
+	instant until = monotonic_now() + REQUEST_PATIENCE;
+	struct glance glance;
+	glance_at(resource, &glance);
+	if (!glance.runs)
+		return;
+	for (unsigned long before = 1; glance.open_requests >= before;) {
+		before = glance.open_requests;
+		sleep_ms(1);
+		glance_at(resource, &glance);
+		if (!glance.runs || monotonic_now() > until)
+			refuse("its requests do not complete; check the replication link and both "
+			       "disks: essaim drbd show %s",
+			       resource->row.name);
+	}
 }
 
 uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state)

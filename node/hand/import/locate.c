@@ -10,6 +10,7 @@
 
 #include "actions/engine/verb.h"
 #include "node/hand/import/import.h"
+#include "node/hand/volume/volume.h"
 #include "proto/text/shell.h"
 
 #define VOLUME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+"

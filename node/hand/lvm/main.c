@@ -83,6 +83,16 @@ static _Noreturn void activate(struct lvm_call *call, char *const *volumes)
 	tool_exec(compose(call, WORDS("lvchange", "--yes", "-ay", "-K"), volumes));
 }
 
+/* stdin is a socket. The caller pauses a guest between the two bytes, when the settings are ready.
+ */
+static _Noreturn void create_when_told(struct lvm_call *call, char *const *arguments)
+{
+	char byte = '+';
+	if (write(STDIN_FILENO, &byte, 1) != 1 || read(STDIN_FILENO, &byte, 1) != 1)
+		refuse("the snapshot was cancelled");
+	tool_exec(compose(call, WORDS("lvcreate"), arguments));
+}
+
 int main(int argc, char **argv)
 {
 	struct hidden_devices hidden;
@@ -105,5 +115,7 @@ int main(int argc, char **argv)
 		tool_exec(compose(&call, WORDS("lvchange", "--yes", "-ay", "-K"), argv + 2));
 	if (strcmp(argv[1], "activate") == 0)
 		activate(&call, argv + 2);
+	if (strcmp(argv[1], "lvcreate-when-told") == 0)
+		create_when_told(&call, argv + 2);
 	tool_exec(compose(&call, WORDS(argv[1]), argv + 2));
 }

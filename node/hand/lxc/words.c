@@ -85,14 +85,11 @@ static int change_name(struct task *t)
 	                : virt_fail(VIRT_REFUSED, "a container cannot have that name");
 }
 
-/* The words are LABEL file|block raw|qcow2 PATH. */
+/* The words are LABEL file|block|stack raw|qcow2 PATH. */
 static int repoint(struct task *t)
 {
-	struct disk_changes changes = {1,
-	                               {{.label = CONTAINER_DISK,
-	                                 .path = t->words[3],
-	                                 strcmp(t->words[1], "block") == 0,
-	                                 strcmp(t->words[2], "raw") != 0}}};
+	struct disk_changes changes = {
+	    1, {disk_change_read(CONTAINER_DISK, t->words[1], t->words[2], t->words[3])}};
 	int code = task_require_state(t, VM_OFF);
 	if (code == VIRT_DONE &&
 	    disk_rewrite(text_bytes(t->container.xml), &changes, t->xml, sizeof t->xml) == 0)
@@ -277,6 +274,12 @@ static int edit(struct task *t)
 {
 	int code = with_json(t, container_edit);
 	return code == VIRT_DONE ? print_definition(t) : code;
+}
+
+static int draft(struct task *t)
+{
+	int code = task_read_definition(t);
+	return code == VIRT_DONE ? edit(t) : code;
 }
 
 static int refuse_drives(struct task *t)

@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
@@ -18,6 +20,7 @@
 #define PATIENCE_S 5 /* well below the 15 s after which `watch` gives up */
 #define LINKS_MAX 40 /* as in the kernel */
 #define MAPPING_SIZE 256
+#define REFLINK_PROBE 65536 /* a multiple of every block size */
 #define BY_NAME "/dev/disk/by-id/dm-name-"
 
 /* Static, because a thread that hangs outlives the call that started it. */
@@ -207,4 +210,23 @@ bool inspections_match(const struct inspection *a, const struct inspection *b)
 	if (S_ISBLK(a->status.st_mode) && S_ISBLK(b->status.st_mode))
 		return a->status.st_rdev == b->status.st_rdev;
 	return a->status.st_dev == b->status.st_dev && a->status.st_ino == b->status.st_ino;
+}
+
+int inspect_print_reflinks(const char *path, const char *folder)
+{
+	struct inspection found;
+	if (!inspect_path(folder, false, &found) || !inspect_path(path, false, &found))
+		return virt_fail(VIRT_FAILED, "the file system of %s or %s does not answer", path,
+		                 folder);
+	if (found.error != 0 || !S_ISREG(found.status.st_mode))
+		return VIRT_DONE;
+	int from = open(path, O_RDONLY | O_CLOEXEC),
+	    to = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+	const struct file_clone_range start = {
+	    .src_fd = from, .src_length = found.status.st_size > REFLINK_PROBE ? REFLINK_PROBE : 0};
+	if (ioctl(to, FICLONERANGE, &start) == 0)
+		fputs("yes", stdout);
+	close(from);
+	close(to);
+	return VIRT_DONE;
 }

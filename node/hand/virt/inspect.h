@@ -34,6 +34,8 @@ bool inspections_match(const struct inspection *a, const struct inspection *b);
  * nothing if the path is missing. Returns an enum virt_exit.
  */
 int inspect_print_identity(const char *path);
+/* Prints "yes" if a new file in that folder can share the blocks of `path`. */
+int inspect_print_reflinks(const char *path, const char *folder);
 
 /* As disk_use_by, but by the identity of the file or device. */
 enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,

@@ -8,6 +8,7 @@
 #include "actions/storage/disk_kept.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/kept_stand_in.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -28,13 +29,15 @@ static json_t *record_json(const struct engine_view *view, const struct disk_lis
                            instant now_wall)
 {
 	struct engine_member node;
-	bool expires = !kept->reverts && !kept_is_stranded(view, kept);
+	bool expires =
+	    is_snapshot(kept) ? kept->remnant : !kept->reverts && !kept_is_stranded(view, kept);
 	json_int_t left =
 	    (json_int_t)kept->kept_at_seconds + (kept_lifetime(view) - now_wall) / SECOND;
 	return json_pack(
-	    "{s:I, s:s, s:I, s:b}", "operation", (json_int_t)kept_operation(kept), "node",
+	    "{s:I, s:s, s:I, s:b, s:s*}", "operation", (json_int_t)kept_operation(kept), "node",
 	    view_member_by_id(view, kept->source, &node) ? node.name : "a node that left",
-	    "expires_in_ms", left > 0 && expires ? left * 1000 : 0, "expires", expires);
+	    "expires_in_ms", left > 0 && expires && !is_snapshot(kept) ? left * 1000 : 0, "expires",
+	    expires, "snapshot", is_snapshot(kept) ? kept->snapshot : NULL);
 }
 
 void verb_volume_kept(struct client *client, const json_t *args)
@@ -61,6 +64,17 @@ void verb_volume_kept(struct client *client, const json_t *args)
 		}
 	}
 	client_done(client, json_pack("{s:o}", "kept", rows));
+}
+
+static bool other_host_can_use(const struct engine_view *view, const struct disk_list *kept,
+                               const struct guest_state *state)
+{
+	struct engine_member host;
+	for (uint32_t i = 0; is_snapshot(kept) && view->member(view->context, i, &host); i++) {
+		if (snapshot_is_on(view, kept, state, host.id))
+			return true;
+	}
+	return !is_snapshot(kept) && !state_needs_its_host(view, kept, state);
 }
 
 static json_t *state_json(const struct engine_view *view, const struct disk_list *kept,
@@ -90,16 +104,21 @@ static json_t *state_json(const struct engine_view *view, const struct disk_list
 			                      json_pack("{s:s, s:s, s:s}", "target", "", "path",
 			                                at.path, "contents", "kept"));
 	}
-	const char *command = kept->deleted[0] != '\0' ? "vm delete"
-	                      : kept->reverts          ? "vm revert"
-	                      : kept->keeps_volumes    ? "backup restore"
-	                                               : "vm migrate";
+	const char *command = is_snapshot(kept)          ? "vm snapshot"
+	                      : kept->deleted[0] != '\0' ? "vm delete"
+	                      : kept->reverts            ? "vm revert"
+	                      : kept->keeps_volumes      ? "backup restore"
+	                                                 : "vm migrate";
 	bool out_of_reach = !view_member_by_id(view, kept->source, &host) &&
-	                    (!whole || state_needs_its_host(view, kept, &state));
-	return json_pack("{s:o, s:s, s:b, s:b, s:I, s:o}", "id",
+	                    (!whole || !other_host_can_use(view, kept, &state));
+	bool has_peer = kept->peer != kept->source && view_member_by_id(view, kept->peer, &host) &&
+	                (!whole || snapshot_is_on(view, kept, &state, host.id));
+	return json_pack("{s:o, s:s, s:b, s:b, s:I, s:o, s:s*, s:s*}", "id",
 	                 json_sprintf("%llu", (unsigned long long)kept_operation(kept)), "command",
 	                 command, "whole", whole && complete && !out_of_reach, "out_of_reach",
-	                 out_of_reach, "age_ms", age > 0 ? age * 1000 : 0, "disks", disks);
+	                 out_of_reach, "age_ms", age > 0 ? age * 1000 : 0, "disks", disks, "job",
+	                 kept->job[0] != '\0' ? kept->job : NULL, "peer",
+	                 has_peer ? host.name : NULL);
 }
 
 static void add_once(json_t *list, const char *text)
@@ -133,15 +152,18 @@ void verb_vm_history(struct client *client, const json_t *args)
 	}
 	json_t *states = json_array(), *namesakes = json_array();
 	bool exists = vm_uuid_parse(owner, &uuid) && vm_find_by_uuid(view, &uuid, &guest);
-	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
-		if (strcmp(kept.owner, owner) == 0) {
-			json_t *row = state_json(view, &kept, now.wall);
-			json_object_update_new(row, record_json(view, &kept, now.wall));
-			json_array_append_new(states, row);
-			state_guest_name(view, &kept, guest.row.name);
-		} else if (strcmp(kept_deleted_name(&kept), name) == 0) {
+	for (kept.tag[0] = '\0'; kept_next_in_order(view, owner, &kept);) {
+		bool lost_firmware = snapshot_drop_lost(view, now.wall, &kept);
+		json_t *row = state_json(view, &kept, now.wall);
+		json_object_update_new(row, record_json(view, &kept, now.wall));
+		if (lost_firmware)
+			json_object_set_new(row, "firmware_lost", json_true());
+		json_array_append_new(states, row);
+		state_guest_name(view, &kept, guest.row.name);
+	}
+	for (kept.tag[0] = '\0'; kept_next_in_order(view, NULL, &kept);) {
+		if (strcmp(kept.owner, owner) != 0 && strcmp(kept_deleted_name(&kept), name) == 0)
 			add_once(namesakes, kept.owner);
-		}
 	}
 	client_done(client,
 	            json_pack("{s:s, s:s, s:b, s:o, s:o}", "name", guest.row.name, "uuid", owner,

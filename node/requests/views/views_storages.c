@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/drivers/driver.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
@@ -41,6 +42,16 @@ static json_t *nodes_json(const struct storages *s, const struct storage_row *ro
 	return out;
 }
 
+static json_t *capabilities_json(const struct storage_row *row)
+{
+	json_t *names = json_array();
+	for (unsigned capability = 1; storage_capability_name(capability) != NULL; capability <<= 1) {
+		if (storage_has(row, capability))
+			json_array_append_new(names, json_string(storage_capability_name(capability)));
+	}
+	return names;
+}
+
 static json_t *declared_json(struct storages *s, const struct storage_row *row, const char *node)
 {
 	struct showing to = {node, json_array()};
@@ -50,10 +61,11 @@ static json_t *declared_json(struct storages *s, const struct storage_row *row, 
 	json_t *out = json_pack("{s:s, s:s, s:s, s:b, s:s, s:s, s:s, s:s}", "name", row->name, "id", id, "type",
 	                        storage_type_name(row->type), "shared", row->shared, "path", row->path, "source",
 	                        row->source, "vg", row->group, "pool", row->pool);
-	if (row->type == STORAGE_DRBD) {
+	if (storage_has(row, CAPABILITY_REPLICATED_VOLUMES)) {
 		json_object_set_new(out, "network", json_string(row->network));
 		json_object_set_new(out, "port", json_integer(row->port));
 	}
+	json_object_set_new(out, "capabilities", capabilities_json(row));
 	json_object_set_new(out, "all_nodes", json_boolean(row->node_count == 0));
 	json_object_set_new(out, "nodes", nodes_json(s, row));
 	json_object_set_new(out, "seen", to.list);

@@ -49,28 +49,25 @@ static json_t *settings_json(const struct gossip *g)
 	return settings;
 }
 
-static bool is_on_drbd(const struct storage_row *storage)
-{
-	return storage->type == STORAGE_DRBD || storage->type == STORAGE_DRBD_LVM;
-}
-
 static json_t *pairs_json(const struct engine_view *view)
 {
 	json_t *pairs = json_array();
 	struct storage_row storage;
 	struct engine_member member;
 	for (uint32_t cursor = 0; storage_next(view, &cursor, &storage);) {
-		if (!is_on_drbd(&storage))
+		if (!storage_is_replicated(&storage))
 			continue;
 		json_t *hosts = json_array();
 		for (uint32_t i = 0; view->member(view->context, i, &member); i++) {
 			if (member.role != ROLE_WITNESS && storage_on(&storage, member.id))
 				json_array_append_new(hosts, json_string(member.name));
 		}
-		json_array_append_new(
-		    pairs, json_pack("{s:s, s:s, s:o}", "name", storage.name, "type",
-		                     storage.type == STORAGE_DRBD ? "managed" : "classic", "nodes",
-		                     hosts));
+		json_array_append_new(pairs,
+		                      json_pack("{s:s, s:s, s:o}", "name", storage.name, "type",
+		                                storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES)
+		                                    ? "managed"
+		                                    : "classic",
+		                                "nodes", hosts));
 	}
 	return pairs;
 }
@@ -84,7 +81,7 @@ static json_t *pair_of(const struct engine_view *view, const struct vm_row *row)
 	vm_described(view, row, &vm);
 	for (uint32_t cursor = 0; storage_next(view, &cursor, &storage);) {
 		for (uint32_t at = 0;
-		     is_on_drbd(&storage) && vm_needs_next(&vm.needs, &at, &need);) {
+		     storage_is_replicated(&storage) && vm_needs_next(&vm.needs, &at, &need);) {
 			if (vm_need_is_disk(&need) && disk_lies_on(&storage, need.source))
 				return json_string(storage.name);
 		}
@@ -103,11 +100,12 @@ static json_t *machines_json(const struct engine_view *view)
 		if (pair != NULL || kept.row.restart || kept.row.placement.apart[0] != '\0')
 			json_array_append_new(
 			    machines,
-			    json_pack("{s:s, s:s?, s:b, s:b, s:o?, s:o, s:s}", "name",
+			    json_pack("{s:s, s:s?, s:b, s:b, s:b, s:o?, s:o, s:s}", "name",
 			              kept.row.name, "host", placed ? host.name : NULL, "ha",
-			              kept.row.restart, "armed", vm_armed(&kept.row), "drbd", pair,
-			              "nodes", placement_nodes_json(view, &kept.row, false),
-			              "apart", kept.row.placement.apart));
+			              kept.row.restart, "armed", vm_fails_over(&kept.row), "fast",
+			              kept.row.fast_armed, "drbd", pair, "nodes",
+			              placement_nodes_json(view, &kept.row, false), "apart",
+			              kept.row.placement.apart));
 	}
 	return machines;
 }

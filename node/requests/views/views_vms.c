@@ -12,6 +12,7 @@
 
 #include "actions/backup/last_backup.h"
 #include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/replicas/fast_failover.h"
 #include "node/body_clock.h"
 #include "proto/codec/codec_registry.h"
 #include "node/control/control_client.h"
@@ -231,7 +232,11 @@ static void add_details(struct gathering *a, const struct vm_seen *vm, const str
 	json_object_update_new(line, placement_json(view, &kept.row));
 	json_object_set_new(line, "libvirt_name", json_string(vm->name));
 	json_object_set_new(line, "edited", json_boolean(vm->digest != 0 && !vm_is_recorded(&kept.row, vm->digest, &why)));
-	if (kept.row.restart && !vm_can_fail_over(view, &kept.row, &why))
+	if (!kept.row.restart)
+		return;
+	if (vm_can_fail_over(view, &kept.row, &why) && kept.row.fast_armed && !kept.row.fast)
+		fast_object(view, &kept.row, &why);
+	if (why.text[0] != '\0')
 		json_object_set_new(line, "ha_obstacles", json_string(why.text));
 }
 
@@ -246,6 +251,8 @@ static void add_protection(struct gathering *a, const struct vm_row *row, json_t
 	json_object_update_new(line, json_pack("{s:s, s:b, s:s, s:s, s:s}", "wanted", wanted[row->wanted], "protected", protected,
 	                                       "ha_status", vm_status_name(answer.status), "ha_reason", vm_status_sentence(answer.status),
 	                                       "failover_to", protected ? node_name(a, answer.value, &host) : ""));
+	json_object_update_new(line, json_pack("{s:s, s:s}", "failover", row->fast ? "fast" : "normal", "failover_in_effect",
+	                                       row->fast_armed ? "fast" : vm_armed(row) ? "normal" : "none"));
 }
 
 /* The last report of a silent host that the machine has left since. */
@@ -346,9 +353,10 @@ static void add_line(struct gathering *a, node_id id, const char *node, duration
 	json_object_set_new(line, "memory", json_integer((json_int_t)vm->memory));
 	json_object_set_new(line, "cpus", json_integer(vm->cpus));
 	json_object_set_new(line, "persistent", json_boolean(vm->persistent));
+	json_object_set_new(line, "template", json_boolean(ours != NULL && ours->row.is_template));
 	json_object_set_new(line, "autostart", json_boolean(ours != NULL ? ours->row.autostart : vm->autostart));
 	json_object_set_new(line, "order", json_integer(ours != NULL ? ours->row.order : 0));
-	json_object_set_new(line, "ha", json_string(ours == NULL || !ours->row.restart ? "no" : vm_armed(&ours->row) ? "restart" : "not armed"));
+	json_object_set_new(line, "ha", json_string(ours == NULL || !ours->row.restart ? "no" : vm_fails_over(&ours->row) ? "restart" : "not armed"));
 	if (ours != NULL && ours->row.restart)
 		add_protection(a, &ours->row, line);
 	json_object_set_new(line, "tags", json_string(ours != NULL ? ours->row.tags : ""));

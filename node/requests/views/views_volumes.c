@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/drivers/driver.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
@@ -84,7 +85,7 @@ static json_t *volume_json(const struct gossip *g, const struct storages *all, c
 	bool known = storage_of(g, v->storage, &storage);
 	const char *node = v->node == 0 ? "" : gossip_member(g, &now, v->node, &member) ? member.name : "a node that left";
 	json_t *seen = seen_as(tags, node, v->tag);
-	bool files = known && storage_has_path(storage.type);
+	bool files = known && storage_has(&storage, CAPABILITY_FILES);
 	if (known)
 		storage_volume_path(&storage, v->name, path, sizeof path);
 	return json_pack("{s:s, s:s, s:s, s:I, s:I, s:s, s:s, s:s, s:b, s:I, s:s}", "storage", v->storage, "name", v->name, "node",

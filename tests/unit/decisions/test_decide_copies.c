@@ -3,6 +3,8 @@
 
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_rows.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_steps.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "tests/unit/decisions/fixtures/verb_calls.h"
@@ -250,6 +252,35 @@ static void each_half_of_a_classic_stack_keeps_its_own_machines(void **state)
 	}
 }
 
+static void a_classic_stack_gets_new_disks_only_while_it_is_connected(void **state)
+{
+	static struct disk_list list;
+	static char text[DISK_LIST_TEXT_MAX];
+	const struct disk_request request = {
+	    .path = "/vms/web", .format = "raw", .storage = "mirror"};
+	uint8_t name[OPERATION_NAME_SIZE];
+	FOR_VARIANTS("right cut old-level")
+	{
+		begin(DRBD_CLASSIC);
+		say(resource.group, sizeof resource.group, "vg1");
+		store_resource(&resource);
+		report_resource(A, side_of("Primary", "UpToDate", is("cut") ? NULL : "UpToDate"));
+		w.status.level = is("old-level") ? 6 : 7;
+		list = (struct disk_list){.source = A, .target = A};
+		assert_only_in("right cut", disks_add(view, &list, &request, &why) == 0);
+		assert_only_in("cut", disks_check_targets(view, &list, NULL, &why) == -EBUSY);
+		operation_name(&op->id, name);
+		store_row(
+		    REGISTRY_BLOB, (struct bytes){name, sizeof name},
+		    (struct bytes){(uint8_t *)text, disk_list_encode(&list, text, sizeof text)});
+		assert_only_in("right", disks_may_create(context(), &why) == STEP_OK);
+		assert_only_in("right cut",
+		               disks_of(context(), &list) && list.disks[0].to.on_stack);
+		memo_set(op->memo, "storage", "mirror");
+		assert_only_in("cut", volume_storage(context(), &why) == STEP_WAIT);
+	}
+}
+
 static void a_machine_leaves_a_classic_stack_only_with_a_fence(void **state)
 {
 	FOR_VARIANTS("answers waited declared secondary secondary-at-home waited-at-home per-disk")
@@ -391,6 +422,7 @@ int main(void)
 	    cmocka_unit_test(the_row_of_a_resource_can_rule_out_a_start),
 	    cmocka_unit_test(the_reports_of_the_hosts_can_rule_out_a_start),
 	    cmocka_unit_test(each_half_of_a_classic_stack_keeps_its_own_machines),
+	    cmocka_unit_test(a_classic_stack_gets_new_disks_only_while_it_is_connected),
 	    cmocka_unit_test(a_machine_leaves_a_classic_stack_only_with_a_fence),
 	    cmocka_unit_test(a_disk_is_replicated_only_while_both_copies_are_current),
 	    cmocka_unit_test(copies_that_differ_protect_nothing),

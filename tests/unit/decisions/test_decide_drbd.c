@@ -514,6 +514,24 @@ static void each_repair_gives_its_own_state_time_to_change(void **state)
 	}
 }
 
+static void the_idle_side_of_a_migration_does_not_reconnect_without_a_disk(void **state)
+{
+	FOR_VARIANTS("right has-guest")
+	{
+		const struct drbd_row resource = {.kind = DRBD_PER_DISK, .phase = DRBD_READY};
+		const struct drbd_situation waiting = {.row = &resource,
+		                                       .local = {.up = true,
+		                                                 .primary = true,
+		                                                 .suspended = true,
+		                                                 .connected = true,
+		                                                 .diskless = true},
+		                                       .peer_unreadable = true,
+		                                       .placed_elsewhere = is("right")};
+		p = (struct drbd_progress){.brought_up = true};
+		assert_only_in("has-guest", drbd_next_task(&waiting, &p) == DRBD_TASK_THAW);
+	}
+}
+
 static void a_refused_operation_is_requested_less_and_less_often(void **state)
 {
 	for (enum drbd_task task = DRBD_TASK_BUILD_PEER; task < DRBD_TASKS; task++) {
@@ -554,6 +572,7 @@ int main(void)
 	    cmocka_unit_test(a_disk_is_attached_unless_the_machine_would_see_older_data),
 	    cmocka_unit_test(a_disk_that_fails_again_waits_longer_until_it_has_proven_itself),
 	    cmocka_unit_test(each_repair_gives_its_own_state_time_to_change),
+	    cmocka_unit_test(the_idle_side_of_a_migration_does_not_reconnect_without_a_disk),
 	    cmocka_unit_test(a_refused_operation_is_requested_less_and_less_often),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* The master's part of a migration from A to B: the placement, and hosts that do not answer. */
 #include "actions/storage/disk_steps.h"
+#include "actions/vm/migration/migration_live.h"
 #include "actions/vm/migration/migration_placement.h"
 #include "actions/vm/migration/migration_recovery.h"
 #include "tests/unit/decisions/fixtures/verb_calls.h"
@@ -232,6 +233,62 @@ static void a_migration_is_not_abandoned_while_the_guest_may_run_on_either_host(
 	}
 }
 
+/* The resource has copies on A and B, so the guest moves to A. */
+static struct drbd_row begin_on_drbd(void)
+{
+	begin();
+	op->targets[MIGRATION_TARGET] = A;
+	return mirror(web, DRBD_PER_DISK);
+}
+
+static void a_guest_on_drbd_is_placed_before_the_transfer_resumes_it(void **state)
+{
+	FOR_VARIANTS("right old-members paused no-drbd")
+	{
+		static struct command_line command;
+		memset(&command, 0, sizeof command);
+		begin_on_drbd();
+		plan_disks(0);
+		if (is("no-drbd"))
+			equip(web, DISK("/vms/web"));
+		w.status.level = HAND_OVER_LEVEL - is("old-members");
+		memo_set(op->memo, "state", vm_state_name(is("paused") ? VM_PAUSED : VM_RUNNING));
+		assert_true(live_transfer(context(), &command, &why));
+		assert_only_in("right", strcmp(command.words[5], "place") == 0);
+		assert_only_in("no-drbd", strcmp(command.words[5], "resume") == 0);
+	}
+}
+
+static void only_the_source_of_an_undecided_transfer_hands_over(void **state)
+{
+	FOR_VARIANTS("right from-target other-tag not-prepared undoing source-dead outdated")
+	{
+		char tag[LIVE_TAG_SIZE];
+		struct drbd_row resource = begin_on_drbd();
+		resource.copies[0].outdated = is("outdated");
+		store_resource(&resource);
+		note(MIGRATION_PREPARED, !is("not-prepared"));
+		op->undoing = is("undoing");
+		if (is("source-dead"))
+			memo_set(op->memo, "source", "dead");
+		store_operation(op);
+		op->asked_wall += is("other-tag");
+		live_tag(op, tag);
+
+		op = operation("hand-over", NULL);
+		op->from = is("from-target") ? A : SOURCE;
+		give("tag", tag);
+		assert_only_in("right outdated", plan_of(&verb_vm_hand_over) == 0);
+		assert_only_in("right", end_as(&verb_vm_hand_over, OPERATION_DONE));
+		assert_only_in("right", stored("web")->node == A);
+		if (is("right")) /* A concurrent decision about the migration must conflict. */
+			assert_true(changes.list[0].row.kind == REGISTRY_OPERATION &&
+			            changes.list[0].expected != REGISTRY_ANY);
+		assert_only_in("right",
+		               memo_is_committed(migration_find(view, &web->uuid, A)->memo));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -244,6 +301,8 @@ int main(void)
 	    cmocka_unit_test(a_dead_target_keeps_a_machine_that_may_have_run_there),
 	    cmocka_unit_test(a_frozen_guest_does_not_wait_for_a_silent_target),
 	    cmocka_unit_test(a_migration_is_not_abandoned_while_the_guest_may_run_on_either_host),
+	    cmocka_unit_test(a_guest_on_drbd_is_placed_before_the_transfer_resumes_it),
+	    cmocka_unit_test(only_the_source_of_an_undecided_transfer_hands_over),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -168,14 +168,7 @@ static void an_id_belongs_to_one_operation(void **state)
 
 static void volumes_lie_where_their_type_says(void **state)
 {
-	struct storage_row row = a_dir();
-	char path[64], prefix[NAME_MAX_SIZE + 2], lock[STORAGE_LOCK_MAX];
-	assert_true(storage_volume_path(&row, "web", path, sizeof path));
-	assert_string_equal(path, "/srv/iso/web.raw");
-	assert_false(storage_volume_path(&row, "web", path, 16));
-	row = of_type(STORAGE_LVM_THIN);
-	assert_true(storage_volume_path(&row, "web", path, sizeof path));
-	assert_string_equal(path, "/dev/vg0/web");
+	char prefix[NAME_MAX_SIZE + 2], lock[STORAGE_LOCK_MAX];
 	assert_int_equal(storage_volume_prefix("iso", prefix), 4);
 	assert_string_equal(prefix, "iso/");
 	storage_lock("iso", lock);

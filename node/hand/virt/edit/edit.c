@@ -44,11 +44,7 @@ int edit_read_disks(char **words, struct disk_changes *out)
 		if (words[1] == NULL || words[2] == NULL || words[3] == NULL ||
 		    out->count == VM_DISKS_MAX)
 			return virt_fail(VIRT_USAGE, "the list of disks is malformed");
-		struct disk_change *disk = &out->list[out->count++];
-		*disk = (struct disk_change){.path = words[3],
-		                             .block = strcmp(words[1], "block") == 0,
-		                             .qcow2 = strcmp(words[2], "qcow2") == 0};
-		say(disk->label, sizeof disk->label, "%s", words[0]);
+		out->list[out->count++] = disk_change_read(words[0], words[1], words[2], words[3]);
 	}
 	return VIRT_DONE;
 }

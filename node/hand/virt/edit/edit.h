@@ -19,7 +19,7 @@
  *     unplug UUID ID       asks the guest to release it. Prints the reason if it still has it
  *     archive UUID         writes the definition to the file VM_ARCHIVE_PATH
  *
- * So can these. A DISK is the four words LABEL file|block raw|qcow2 PATH.
+ * So can these. A DISK is the four words LABEL file|block|stack raw|qcow2 PATH.
  *
  *     mirror UUID RATE DISK...
  *         starts copies to existing disks, and waits until they are in step
@@ -62,6 +62,8 @@ int edit_read_disks(char **words, struct disk_changes *out);
  * "add" is a list of devices.
  */
 int edit_settings(virDomainPtr domain, char **words);
+/* The same for the clone of a snapshot, whose definition libvirt does not have. */
+int edit_draft(const char *xml, const char *json);
 /* Writes the options among `values`, and checks them against this host. */
 int settings_apply(virConnectPtr libvirt, xmlDocPtr document, const json_t *values);
 /* Refuses a definition that libvirt would not start, unless that is also true of `before`. */

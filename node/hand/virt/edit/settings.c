@@ -128,3 +128,18 @@ int edit_settings(virDomainPtr domain, char **words)
 	xmlFreeDoc(document);
 	return code;
 }
+
+int edit_draft(const char *xml, const char *json)
+{
+	xmlDocPtr document = xpath_parse(xml);
+	if (document == NULL)
+		return virt_fail(VIRT_USAGE, "the definition is not XML");
+	json_t *changes = json_loads(json, 0, NULL);
+	edit_identity(document, edit_text(changes, "clone"), false);
+	device_add_all(document, json_object_get(changes, "add"));
+	pci_place_new(document);
+	int code = definition_print(document);
+	json_decref(changes);
+	xmlFreeDoc(document);
+	return code;
+}

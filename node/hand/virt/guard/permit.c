@@ -12,6 +12,7 @@
 #include "node/control/control_frame.h"
 
 #define PATIENCE_MS 5000
+#define ARGUMENTS_SIZE 128
 
 static int dial(const char *path)
 {
@@ -29,16 +30,15 @@ static int dial(const char *path)
 }
 
 /* NULL without an answer. The daemon gets less time, so that it can say that there is no master. */
-static json_t *ask(const char *path, const char *uuid, bool incoming)
+static json_t *ask(const char *path, const char *verb, const char *arguments)
 {
-	char request[256], *text = NULL;
+	char request[2 * ARGUMENTS_SIZE], *text = NULL;
 	size_t size = 0;
 	int fd = dial(path);
 	if (fd < 0)
 		return NULL;
-	snprintf(request, sizeof request,
-	         "{\"verb\": \"vm permit\", \"args\": {\"uuid\": \"%s\"%s}, \"timeout_ms\": %d}",
-	         uuid, incoming ? ", \"incoming\": true" : "", PATIENCE_MS - 1000);
+	snprintf(request, sizeof request, "{\"verb\": \"%s\", \"args\": {%s}, \"timeout_ms\": %d}",
+	         verb, arguments, PATIENCE_MS - 1000);
 	json_t *answer = NULL;
 	if (control_frame_write(fd, request, strlen(request)) == 0 &&
 	    control_frame_read(fd, &text, &size, PATIENCE_MS) == 0)
@@ -68,8 +68,26 @@ static int judge_answer(const json_t *answer)
 
 int permit_ask(const char *path, const char *uuid, bool incoming)
 {
-	json_t *answer = ask(path, uuid, incoming);
+	char arguments[ARGUMENTS_SIZE];
+	snprintf(arguments, sizeof arguments, "\"uuid\": \"%s\"%s", uuid,
+	         incoming ? ", \"incoming\": true" : "");
+	json_t *answer = ask(path, "vm permit", arguments);
 	int code = incoming ? 0 : judge_answer(answer);
 	json_decref(answer);
 	return code;
+}
+
+bool permit_hand_over(const char *path, const char *tag)
+{
+	char arguments[ARGUMENTS_SIZE];
+	if (tag[strspn(tag, "0123456789.")] != '\0')
+		return false;
+	snprintf(arguments, sizeof arguments,
+	         "\"noun\": \"vm\", \"verb\": \"hand-over\", \"arguments\": {\"tag\": \"%s\"}",
+	         tag);
+	json_t *answer = ask(path, "op start", arguments);
+	const json_t *code = json_object_get(answer, "code");
+	bool committed = json_is_integer(code) && json_integer_value(code) == 0;
+	json_decref(answer);
+	return committed;
 }

@@ -13,5 +13,7 @@
  * answer. `incoming` only announces a live migration, and gives 0.
  */
 int permit_ask(const char *path, const char *uuid, bool incoming);
+/* Asks for `vm hand-over`. True: the ledger places the guest of that migration on its target. */
+bool permit_hand_over(const char *path, const char *tag);
 
 #endif

@@ -7,8 +7,9 @@
  *     receives LABELS PLATFORM [OPTIONS] [NEW-FILE]... [vlans]
  *                                   could the definition on stdin run here, given those disks?
  *                                   "vlans" also builds the bridges of its VLANs.
- *     migrate TAG NODE RATE resume|hold DIGEST DEVICES
- *             [LABEL file|block raw|qcow2 thin|full PATH]...
+ *     migrate TAG NODE RATE resume|place|hold DIGEST DEVICES
+ *             [LABEL file|block|stack raw|qcow2 thin|full PATH]...
+ *                                   "place" resumes the guest only after `vm hand-over`
  *     sent TAG, received            the source's and the target's state (migration_recovery.h);
  *                                   a second line "paused" if the guest was suspended meanwhile
  *     thaw, yield                   resume or stop a frozen source

@@ -24,7 +24,9 @@
 
 #include "actions/vm/definition/disk_rewrite.h"
 #include "node/hand/copy/channel.h"
+#include "node/hand/drbd/fence.h"
 #include "node/hand/virt/describe.h"
+#include "node/hand/virt/guard/permit.h"
 #include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/migration/migrate_pause.h"
 #include "node/hand/virt/power.h"
@@ -46,7 +48,7 @@ struct sender {
 	const char *tag;
 	node_id target;
 	uint64_t rate_bytes, digest, devices;
-	bool resume;
+	bool resume, must_place;
 	struct disk_changes disks;
 	bool is_empty[VM_DISKS_MAX]; /* that disk is thin on the target, and reads as zeros */
 	char labels[DISK_LABELS_SIZE];
@@ -64,18 +66,16 @@ static bool read_words(char **words, struct sender *t)
 {
 	t->tag = words[0];
 	t->rate_bytes = strtoull(words[2], NULL, 10);
-	t->resume = strcmp(words[3], "resume") == 0;
+	t->must_place = strcmp(words[3], "place") == 0;
+	t->resume = t->must_place || strcmp(words[3], "resume") == 0;
 	for (char **at = words + 6; at[0] != NULL; at += 5) {
 		if (at[1] == NULL || at[2] == NULL || at[3] == NULL || at[4] == NULL ||
 		    t->disks.count == VM_DISKS_MAX)
 			return false;
 		struct disk_change *disk = &t->disks.list[t->disks.count++];
 		size_t used = strlen(t->labels);
-		*disk = (struct disk_change){.path = at[4],
-		                             .block = strcmp(at[1], "block") == 0,
-		                             .qcow2 = strcmp(at[2], "qcow2") == 0};
+		*disk = disk_change_read(at[0], at[1], at[2], at[4]);
 		t->is_empty[t->disks.count - 1] = strcmp(at[3], "thin") == 0;
-		say(disk->label, sizeof disk->label, "%s", at[0]);
 		say(t->labels + used, sizeof t->labels - used, "%s,", disk->label);
 	}
 	return node_id_parse(words[1], &t->target) && node_id_parse(words[4], &t->digest) &&
@@ -269,15 +269,21 @@ static void look_at_transfer(struct sender *t)
 
 /* ---- the migration ---- */
 
+static bool place_on_target(const struct sender *t)
+{
+	return permit_hand_over(access(FENCE_SOCKET, F_OK) == 0 ? FENCE_SOCKET : PERMIT_SOCKET,
+	                        t->tag);
+}
+
 /*
  * The target has confirmed the guest's state, and the source's QEMU has ended. Resuming from here
- * spares the guest a round through the master. If it fails, a later step does it.
+ * spares the guest the following steps. If it fails, a later step does it.
  */
 static void hand_over(struct sender *t)
 {
 	bool suspended = pause_watch_was_paused();
 	t->handed_over = handover_record(t->domain, t->tag, suspended);
-	if (t->handed_over && t->resume && !suspended)
+	if (t->handed_over && t->resume && !suspended && (!t->must_place || place_on_target(t)))
 		virDomainResume(t->copy);
 }
 
@@ -344,7 +350,7 @@ static virDomainPtr open_again(virDomainPtr domain, const char *uri)
  * The long call has a connection of its own. Before libvirt 10, a call on a connection on which
  * another thread waits can be left unsent until that thread's answer arrives.
  */
-static void run(struct sender *t)
+static void connect_and_run(struct sender *t)
 {
 	char *uri = virConnectGetURI(virDomainGetConnect(t->domain));
 	t->copy = uri == NULL ? NULL : open_again(t->domain, t->uris[LIBVIRT]);
@@ -386,7 +392,7 @@ int virt_transfer(virDomainPtr domain, char **words)
 	if (forwarder < 0)
 		return virt_fail(VIRT_FAILED, "cannot connect libvirt to the target");
 	if (add_parameters(&t))
-		run(&t);
+		connect_and_run(&t);
 	else
 		t.code = virt_failed();
 	virTypedParamsFree(t.parameters, t.parameter_count);

@@ -17,6 +17,7 @@
  *   1. State that has vanished from the host, as after a migration, stays on the device.
  *   2. A file that is replaced is kept (state.h).
  *   3. These words do not need libvirt, and a frozen device delays no other machine.
+ *   4. Several watchers can run at once: essaimd has one, and essaim-state.service outlives it.
  */
 #ifndef ESSAIM_STATE_MIRROR_H
 #define ESSAIM_STATE_MIRROR_H

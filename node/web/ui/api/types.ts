@@ -78,6 +78,7 @@ export interface Machine {
   kind?: string; memory: number; cpus: number; autostart: boolean; order: number; tags: string; saved: boolean;
   ha: "no" | "restart" | "not armed"; protected?: boolean; ha_status?: string; ha_reason?: string; failover_to?: string;
   disks: { target: string; storage: string; source: string; removable: boolean }[]; bridges: string[];
+  failover?: "normal" | "fast"; failover_in_effect?: "none" | "normal" | "fast"; template?: boolean;
   nodes?: string[]; apart?: string; defined?: { memory: number; cpus: number }; io_error?: boolean; edited?: boolean;
   addresses?: string[]; usage?: Usage; hardware?: Hardware;
 }
@@ -98,7 +99,7 @@ export interface History { period_ms: number; samples: Sample[] }
 export interface StorageView { node: string; state: string; old: boolean; size: number; free: number; why: string }
 export interface Storage {
   name: string; type: string; shared: boolean; path: string; source: string; vg: string; pool: string;
-  all_nodes: boolean; nodes: string[]; seen: StorageView[];
+  capabilities?: string[]; all_nodes: boolean; nodes: string[]; seen: StorageView[];
 }
 export interface Storages {
   declared: Storage[]; storages: { node: string; name: string; size: number; free: number; partial: boolean }[];
@@ -112,6 +113,7 @@ export interface Volumes {
 }
 export interface KeptDisk {
   operation: number; owner: string; node: string; path: string; size: number; expires: boolean; expires_in_ms: number;
+  snapshot?: string;
 }
 
 export interface DrbdSide {

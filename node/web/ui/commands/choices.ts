@@ -24,7 +24,7 @@ export interface Networks {
 interface Device {
   kind: string; value: string; name?: string; model?: string; usable: boolean; reason?: string; guests: string[];
 }
-interface KeptState { id: string; command: string; age_ms: number; whole: boolean }
+interface KeptState { id: string; command: string; age_ms: number; whole: boolean; snapshot?: string }
 interface Backup { id: string; name: string; time_ms: number; label: string }
 
 const ISO = /\.iso$/i, TEMPLATE = /\.(tar(\.\w+)?|t[gbx]z)$/i;
@@ -125,8 +125,11 @@ const SOURCES: Record<string, (subject: Subject) => Choices> = {
     data: [["disk", "Disk"], ["cdrom", "CD drive"], ["network", "Network"], ...useParts(subject, disksOf).data ?? []],
   }),
   kept_state: ({ guest }) => useList<{ states: KeptState[] }>(guest && url`/v1/vms/${guest}/states`, ({ states }) =>
-    states.map(({ id, command, age_ms, whole }) =>
-      detailed(id, `before ${command}, ${duration(age_ms)} ago${whole ? "" : ", incomplete"}`))),
+    states.map(({ id, command, snapshot, age_ms, whole }) =>
+      detailed(id, `${snapshot ?? `before ${command}`}, ${duration(age_ms)} ago${whole ? "" : ", incomplete"}`))),
+  snapshot: ({ guest }) => useList<{ states: KeptState[] }>(guest && url`/v1/vms/${guest}/states`, ({ states }) =>
+    states.flatMap(({ snapshot, age_ms, whole }) =>
+      snapshot && whole ? [detailed(snapshot, `${duration(age_ms)} ago`)] : [])),
   pci: (subject) => useDevices(subject, "pci"),
   usb: (subject) => useDevices(subject, "usb"),
   device: (subject) => useDevices(subject, "device"),

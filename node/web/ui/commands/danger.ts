@@ -9,7 +9,7 @@ const WITH_FLAG: Record<string, string> = {
 };
 const ALWAYS = ["leave", "node reset", "node rekey", "drbd replace", "vm confirm", "volume confirm"];
 /** Matching by verb also covers the commands of later releases. */
-const VERBS = /^(delete|remove|destroy|undefine|forget|rollback|revert|prune)$/;
+const VERBS = /^(delete|remove|remove-snapshot|destroy|undefine|forget|rollback|revert|prune)$/;
 
 /** The name that the user must type, or null. A command without arguments is about `node`. */
 export function nameToType(command: Command, args: Args, node: string): string | null {

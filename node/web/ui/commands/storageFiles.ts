@@ -32,7 +32,7 @@ async function filesOf(storage: string): Promise<Files> {
 /** A slow storage does not hold up the others. A shared file has no node. */
 export function useAllFiles(): Files & { waiting: boolean } {
   const storages = useStorages(), [found, setFound] = useState<Record<string, Files>>({});
-  const names = storages.data?.declared.filter(({ type }) => type === "dir" || type === "nfs").map(({ name }) => name)
+  const names = storages.data?.declared.filter((one) => one.capabilities?.includes("files")).map(({ name }) => name)
     .join();
   useEffect(() => {
     const read = () => commaList(names ?? "").forEach((name) => {

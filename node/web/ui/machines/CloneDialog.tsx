@@ -8,16 +8,22 @@ import { isContainer } from "./guests";
 const MAIN = ["new", "storage"];
 
 /** A clone is always made on its source's host, so there is one verdict. */
-export function CloneDialog({ command, machine }: { command: Command; machine: Machine }) {
-  const [values, setValues] = useState<Values>({}), all = parametersExcept(command, ["name"]);
+export function CloneDialog({ command, machine, snapshot, name = "" }: {
+  command: Command; machine: Machine; snapshot?: string; name?: string;
+}) {
+  const [values, setValues] = useState<Values>({ new: name }), all = parametersExcept(command, ["name"]);
   const form = { command, values, setValues }, container = isContainer(machine);
   return <CommandDialog command={command} title={`Clone ${machine.name}`} ready={isComplete(all, values)}
-    args={{ name: machine.name, ...argsOf(all, values) }}>
-    <p class="muted">The clone is a full copy on {machine.node}. You can migrate it afterwards.</p>
+    args={{ name: machine.name, ...snapshot ? { snapshot } : {}, ...argsOf(all, values) }}>
+    <p class="muted">
+      The clone is an independent copy on {snapshot ? "the snapshot's host" : machine.node}. You can migrate it
+      afterwards.
+    </p>
     <Fields {...form} parameters={parametersNamed(command, MAIN)} />
     <details>
       <summary>{container ? "Keys, address" : "Cloud-init"} and rate limit</summary>
-      <Fields {...form} parameters={parametersExcept(command, ["name", ...MAIN, container ? "user_data" : ""])} />
+      <Fields {...form}
+        parameters={parametersExcept(command, ["name", "snapshot", ...MAIN, container ? "user_data" : ""])} />
     </details>
   </CommandDialog>;
 }

@@ -164,6 +164,9 @@ export function Options({ machine }: { machine: Machine }) {
     <Facts>
       {setting("High availability", { ha: machine.ha === "no" ? "no" : "restart" },
         machine.ha === "no" ? "off" : "restart on another node if its host fails")}
+      {machine.failover && setting("Fail-over", { failover: machine.failover },
+        machine.failover + (machine.failover === machine.failover_in_effect ? "" : ", not in effect"))}
+      {setting("Template", { template: yesNo(machine.template ?? false) }, yesNo(machine.template ?? false))}
       {setting("Start at boot", { autostart: yesNo(machine.autostart), order: String(machine.order || "none") },
         yesNo(machine.autostart) + (machine.order ? `, order ${machine.order}` : ""))}
       {setting("Allowed nodes", { nodes }, nodes)}

@@ -11,13 +11,13 @@ import { MachineButtons } from "./actions";
 import { Backups } from "./Backups";
 import { type Guest, MachineState, mainRow, useGuests } from "./guests";
 import { Hardware, Options } from "./Hardware";
-import { KeptStates } from "./KeptStates";
+import { KeptStates, Snapshots } from "./KeptStates";
 import { Busy } from "./MachinesPage";
 import { Summary } from "./Summary";
 
 const TABS = {
   summary: "Summary", console: "Console", serial: "Serial console", shell: "Shell", hardware: "Hardware",
-  options: "Options", backups: "Backups", history: "Task history",
+  options: "Options", snapshots: "Snapshots", backups: "Backups", history: "Task history",
 };
 
 function MachineHistory({ name, uuid }: { name: string; uuid: string }) {
@@ -50,6 +50,7 @@ function Shown({ guest, tab }: { guest: Guest; tab: string }) {
     {tab === "console" || tab === "serial" ? <Console key={kind} guest={guest} kind={kind} />
       : tab === "shell" && !screen ? <Shell key={guest.name} guest={guest} />
         : tab === "history" ? <MachineHistory name={guest.name} uuid={guest.uuid} />
+        : tab === "snapshots" ? guest.managed && <><Snapshots guest={guest} /><KeptStates guest={guest} /></>
         : tab === "backups" ? <><Backups guest={guest} />{guest.managed && <KeptStates guest={guest} />}</>
         : <Details guest={guest} tab={tab} />}
   </Page>;

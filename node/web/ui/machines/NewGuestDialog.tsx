@@ -8,8 +8,10 @@ import { Choice, Field, Fields, parametersExcept, parametersNamed, TextInput } f
 import { Picker } from "../commands/pickers";
 import { useCommand } from "../commands/run";
 import { argsOf, isComplete, type Values } from "../commands/values";
-import { goUnlessBusy } from "../shared/Dialog";
+import { goUnlessBusy, openDialog } from "../shared/Dialog";
 import { useCard } from "./CardDialog";
+import { CloneDialog } from "./CloneDialog";
+import { useGuests } from "./guests";
 import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./HostVerdicts";
 
 const CLOUD_INIT = ["image", "ssh_keys", "user_data", "ip", "gateway", "dns"];
@@ -54,6 +56,21 @@ function ContainerOptions(form: Form) {
   </>;
 }
 
+/** Choosing one replaces this dialog by that of a clone. */
+function FromTemplate({ name }: { name: string }) {
+  const clone = useCommand("vm clone");
+  const templates = useGuests().data?.filter((guest) => guest.template && guest.placed === guest.node) ?? [];
+  if (!clone || templates.length === 0) return null;
+  const choose = (chosen: string) => {
+    const machine = templates.find((guest) => guest.name === chosen);
+    if (machine) openDialog(<CloneDialog command={clone} machine={machine} name={name} />);
+  };
+  const options = templates.map((guest): [string, string] => [guest.name, `${guest.name} on ${guest.node}`]);
+  return <Field label="Clone a template">
+    <Choice name="from_template" value="" set={choose} options={[["", "No, make a new guest"], ...options]} />
+  </Field>;
+}
+
 export function NewGuestDialog({ command: ofMachine }: { command: Command }) {
   const [values, setValues] = useState<Values>({ cpus: "1", memory: "1024M", first_size: "20G" });
   const ofContainer = useCommand("ct create"), command = values.kind === "container" && ofContainer || ofMachine;
@@ -84,6 +101,7 @@ export function NewGuestDialog({ command: ofMachine }: { command: Command }) {
     <div class="columns">
       <div class="stack">
         <Field label="Name"><TextInput {...input("name")} required /></Field>
+        <FromTemplate name={name} />
         {ofContainer && <Field label="Kind"><Choice {...input("kind", "vm")} options={KINDS} /></Field>}
         {container
           ? <Field key="template" label="Template" help={templates.data?.length === 0 && UPLOAD}>

@@ -23,14 +23,15 @@ export const POWER: Record<Verb, { label: string; icon?: IconName; danger?: bool
   reset: { label: "Reset", danger: true, from: ["running", "paused"] },
   stop: { label: "Stop", danger: true, from: ["running", "paused", "stopping", "asleep", "crashed"] },
 };
-const PLACED = [...Object.keys(POWER), "migrate", "clone", "rename", "delete", "set", "attach", "detach"]
-  .map((verb) => `vm ${verb}`);
+const PLACED = [...Object.keys(POWER), "migrate", "clone", "rename", "delete", "set", "attach", "detach",
+  "snapshot", "remove-snapshot"].map((verb) => `vm ${verb}`);
 
 const unmanaged = (guest: Guest) => !guest.managed && "Adopt the machine first.";
 
 export function Power({ guest, verb, inMenu }: { guest: Guest; verb: Verb; inMenu?: boolean }) {
   const { label, icon, danger, from } = POWER[verb];
-  const unless = unmanaged(guest) || (!guest.stale && !from.includes(guest.state) && `The machine is ${guest.state}.`);
+  const unless = unmanaged(guest) || (verb === "start" && guest.template && "A template cannot start. Clone it.") ||
+    (!guest.stale && !from.includes(guest.state) && `The machine is ${guest.state}.`);
   return <Action command={`vm ${verb}`} label={label} icon={inMenu ? undefined : icon} verb={label} danger={danger}
     title={`${label} ${guest.name}`} args={{ name: guest.name }} fields={[]} machines={[guest]} unless={unless}
     atOnce={verb === "start" || verb === "resume"} />;
@@ -62,6 +63,8 @@ function RareActions({ guest }: { guest: Guest }) {
       args={{ name, node: guest.node }} />}
     <Action command="vm start" label="Start on another node…" title={`Start ${name} on another node`} args={args}
       fields={["on", "shutdown", "without_state"]} current={{}} machines={[guest]} unless={unmanaged(guest)} />
+    <Action command="vm snapshot" label="Take snapshot…" title={`Take a snapshot of ${name}`} verb="Take snapshot"
+      args={args} fields={["snapshot"]} unless={unmanaged(guest)} />
     <Action command="vm clone" label="Clone…" unless={notOff}
       dialog={(command) => <CloneDialog command={command} machine={guest} />} />
     <Action command="vm rename" label="Rename…" title={`Rename ${name}`} args={args} unless={notOff} then={leave} />

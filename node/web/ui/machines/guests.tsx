@@ -57,7 +57,7 @@ export function machineTone({ state, stale }: Guest): Tone {
 }
 
 export function stateText(guest: Guest): string {
-  const state = guest.saved && guest.state === "off" ? "saved" : guest.state;
+  const state = guest.state !== "off" ? guest.state : guest.template ? "template" : guest.saved ? "saved" : "off";
   if (!guest.stale) return state;
   return guest.age_ms < 0 ? "unknown" : `unknown, was ${state}`;
 }

@@ -65,10 +65,10 @@ function Verdict({ facts, current }: { facts: Facts | undefined; current: boolea
 
 /** A shared storage counts once. */
 function freeSpace(storages: Storage[]): number {
-  return storages.reduce((sum, { shared, type, seen }) => {
+  return storages.reduce((sum, { shared, capabilities, seen }) => {
     const free = seen.filter(({ state, old }) => state === "fine" && !old).map((view) => view.free);
-    if (type === "drbd") return sum; // Its space is that of the storage below it.
-    return sum + (shared || type === "drbd-lvm" ? Math.max(0, ...free) : free.reduce((a, b) => a + b, 0));
+    if (capabilities?.includes("replicated-volumes")) return sum; // Its space is that of the storage below it.
+    return sum + (shared ? Math.max(0, ...free) : free.reduce((a, b) => a + b, 0));
   }, 0);
 }
 

@@ -33,7 +33,7 @@ function UploadDialog({ command, initial }: { command: Command; initial?: string
   const [chosen, setChosen] = useState(initial), [sum, setSum] = useState("");
   const [chosenNode, setNode] = useState(session.value?.node ?? "");
   const [failure, setFailure] = useState<Refusal>(), [busy, setBusy] = useState(false);
-  const storage = all?.declared.find((one) => chosen ? one.name === chosen : ["dir", "nfs"].includes(one.type)) ??
+  const storage = all?.declared.find((one) => chosen ? one.name === chosen : one.capabilities?.includes("files")) ??
     all?.declared[0];
   const nodes = storage?.seen.filter(({ state }) => state === "fine").map((view) => view.node) ?? [];
   const node = nodes.includes(chosenNode) ? chosenNode : nodes[0];

@@ -81,7 +81,7 @@ export const useKeptDisks = () =>
   useResource<{ kept: KeptDisk[] }>("/v1/kept-disks", { on: /^operation-end/ }).data?.kept;
 
 export function KeptDisks() {
-  const kept = useKeptDisks();
+  const kept = useKeptDisks()?.filter(({ snapshot }) => !snapshot);
   return !kept?.length ? null : <Card title="Disks kept after a migration or deletion">
     <Table name="kept disks" rows={kept} keyOf={(row) => `${row.node} ${row.path}`} empty="" columns={[
       { title: "Owner", value: (row) => row.owner },

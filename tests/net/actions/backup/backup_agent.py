@@ -1,4 +1,4 @@
-"""Backups of a guest that runs the real qemu-ga."""
+"""Backups and snapshots of a guest that runs the real qemu-ga."""
 import json
 import os
 import subprocess
@@ -10,16 +10,18 @@ import hosts
 from backup_site import MIB, Vault
 from case import case
 from cluster import expect, wait_for
+from guest_snapshots import XFS, add_xfs, snapshots
 from vm_needs import xml_file
 
 PATIENCE_S = 240  # for an emulated guest on a loaded machine
 
 
 def start_guest(v: Vault) -> Path:
-    disk = Path(v.s.h.disk("web"))
+    disk = add_xfs(v.s).file(1, f"{XFS}/web.raw")
+    disk.touch()
     os.truncate(disk, 8 * MIB)
     subprocess.run(["mkfs.ext4", "-q", disk], check=True)
-    definition = hosts.DOMAIN.format(type="qemu", name="web", uuid="", memory=128, disk=disk,
+    definition = hosts.DOMAIN.format(type="qemu", name="web", uuid="", memory=128, disk=f"{XFS}/web.raw",
                                      kernel=agent_guest.boots(), more=agent_guest.CHANNEL)
     v.run("vm", "define", xml_file(v.s.h, definition), "--node", "n1")
     v.run("vm", "start", "web")
@@ -59,6 +61,13 @@ def slow_hook_is_awaited(v: Vault, live: Path) -> None:
     expect(ask_agent(v, "guest-fsfreeze-status") == "thawed" and not is_clean(live), "the guest is thawed")
 
 
+def snapshot_is_frozen(v: Vault, live: Path) -> None:
+    outcome = v.run("vm", "snapshot", "web", "good")
+    copy = v.s.file(1, snapshots(v.s)["good"]["disks"][0]["path"])
+    expect("power cut" not in outcome and is_clean(copy) and hook_calls(copy)[-1] == "freeze", f"frozen: {outcome}")
+    expect(ask_agent(v, "guest-fsfreeze-status") == "thawed" and not is_clean(live), "the guest is thawed")
+
+
 def foreign_freeze_stays(v: Vault, live: Path) -> None:
     v.s.h[1].virsh("domfsfreeze", "web")
     expect(hook_calls(live)[-3:] == ["freeze", "thaw", "freeze"], f"it wrote after the thaw: {hook_calls(live)}")
@@ -82,5 +91,6 @@ def real_agent(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     live = start_guest(v)
     slow_hook_is_awaited(v, live)
+    snapshot_is_frozen(v, live)
     foreign_freeze_stays(v, live)
     failing_hook_is_reported(v)

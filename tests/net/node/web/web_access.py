@@ -205,6 +205,8 @@ def cut_off(clusters: list[Any]) -> None:
         answer = page.send(request + ("&" if "?" in request else "?") + "timeout_ms=300")
         expect(answer.status == 503 and "revoked" in answer.json["error"]["why"], f"{request}: {answer}")
     expect(Client(web).follow_link()("GET /v1/session")["why"], "a log-in works without a master, and says why")
+    newer = Client(web, c.essaim(others[0], "api-token", "create", "newer", "--role", "viewer")["token"])
+    newer("GET /v1/status?timeout_ms=300", status=503)
 
     # The second fault: the request is already waiting when the network heals.
     waiting = page.begin("PUT /v1/keys/late?timeout_ms=60000", {"value": "x"})

@@ -113,6 +113,35 @@ def restore_and_revert(v: Site, b: Browser) -> None:
     b.click("Cancel")
 
 
+def snapshot_and_template(v: Site, b: Browser) -> None:
+    disk = v.s.file(1, disks(v.s, "web")[0])
+    saved = disk.read_bytes()
+    b.go("machines/web/snapshots")
+    b.click("Take snapshot")
+    b.fill(snapshot="good")
+    b.submit("Take snapshot")
+    b.succeeds("Take a snapshot of web")
+    disk.write_bytes(bytes(len(saved)))
+    b.sees("good under 1 min")
+    fits(b, "guest-snapshots")
+    for verb, title, fields in (("Revert", "Revert web", {"confirm": "web"}), ("Clone", "Clone web", {"new": "gold"}),
+                                ("Delete", "Delete the snapshot good", {"confirm": "web"})):
+        b.click("Actions for the snapshot good")
+        b.click(f"{verb}…")
+        b.fill(**fields)
+        b.submit(verb)
+        b.succeeds(title)
+    b.sees("None. A snapshot keeps")
+    v.run("vm", "set", "gold", "--template", "yes")
+    b.go("machines")
+    b.click("Create machine")
+    b.fill(name="shop", from_template="gold")
+    b.sees("essaim vm clone gold shop")
+    b.submit("Clone")
+    b.succeeds("Clone gold")
+    expect(disk.read_bytes() == v.s.file(1, disks(v.s, "shop")[0]).read_bytes() == saved, "both have the snapshot")
+
+
 def failed_operation(v: Site, b: Browser, call: Calls) -> None:
     """The checksum is wrong, which shows only after the volume was written."""
     code, said = v.attempt("volume", "upload", v.work / "root.img", "local/bad", "--node", "n2", "--sha256", "0" * 64)
@@ -213,6 +242,7 @@ def views(clusters: list[Any]) -> None:
     b.succeeds("Back up web")
     download(v, b, data)
     restore_and_revert(v, b)
+    snapshot_and_template(v, b)
     failed_operation(v, b, call)
     networks(b, call)
     hosts(b, call)

@@ -526,6 +526,16 @@ static void frozen_io_is_never_fine(void **state)
 	judged_from_facts(DRBD_SUSPENDED, 1);
 }
 
+static void a_demoted_side_that_waits_for_its_peer_has_no_frozen_io(void **state)
+{
+	side_is(0, "Connecting", "UpToDate", "Off", "DUnknown");
+	side_is(1, "Connecting", "UpToDate", "Off", "DUnknown");
+	tell(1, "change resource name:r0 role:Primary suspended:fencing");
+	judged(DRBD_SUSPENDED, 1);
+	tell(1, "change resource name:r0 role:Secondary");
+	judged(DRBD_CONNECTING, 2);
+}
+
 static void the_worst_volume_decides(void **state)
 {
 	side_is(0, "Connected", "UpToDate", "PausedSyncS", "Inconsistent");
@@ -627,6 +637,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_resource_without_any_connection_is_in_a_pair_all_the_same),
 		cmocka_unit_test(two_addresses_pair_whatever_the_hosts_are_called),
 		cmocka_unit_test(frozen_io_is_never_fine),
+		cmocka_unit_test(a_demoted_side_that_waits_for_its_peer_has_no_frozen_io),
 		cmocka_unit_test(the_worst_volume_decides),
 		cmocka_unit_test(what_is_not_shown_to_be_fine_is_unknown),
 		cmocka_unit_test(a_tiebreaker_needs_no_disk),

@@ -15,6 +15,7 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
+#include "actions/vm/migration/migration_live.h"
 #include "actions/vm/ha/maintenance.h"
 #include "proto/records/volume.h"
 
@@ -457,7 +458,7 @@ static void every_verb_has_steps_around_which_hooks_are_asked(void **state)
 	for (uint32_t i = 0; i < verbs.count; i++) {
 		const struct verb *verb = verbs.list[i]; /* but for those that nodes ask for by themselves */
 		assert_true(verb->step_count > 0 || verb == &verb_node_back || verb == &verb_node_carry || verb == &verb_vm_may_start ||
-		            verb == &verb_vm_sync || verb == &verb_vm_record || verb == &verb_vm_disarm ||
+		            verb == &verb_vm_sync || verb == &verb_vm_record || verb == &verb_vm_disarm || verb == &verb_vm_hand_over ||
 		            verb == &verb_drbd_outdate || verb == &verb_drbd_resynced);
 	}
 }

@@ -75,6 +75,9 @@ static void only_the_named_disk_changes(void **state)
 	    rewritten((struct disk_change){.label = "vda", .path = "/dev/essaim/s/v", true, false},
 	              1024),
 	    "<driver type='raw' cache='writethrough'></driver><source dev='/dev/essaim/s/v'>"));
+	assert_non_null(
+	    strstr(rewritten(disk_change_read("vda", "stack", "raw", "/dev/r0/v"), 1024),
+	           "cache='writethrough'></driver><source dev='/dev/r0/v'>"));
 	assert_string_equal(rewritten((struct disk_change){.label = "vda"}, sizeof DOMAIN(OTHER)),
 	                    DOMAIN(OTHER));
 	assert_null(rewritten((struct disk_change){.label = "vda"}, sizeof DOMAIN(OTHER) - 1));

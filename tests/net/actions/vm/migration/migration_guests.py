@@ -316,3 +316,19 @@ def early_hand_over(clusters: list[Any]) -> None:
         if early:
             break
     expect(early, "the guest ran while the source's libvirt was held")
+
+
+@case("migration: a transfer that must place the guest resumes it only if that is granted", lasts=20)
+def placed_hand_over(clusters: list[Any]) -> None:
+    s = Site(clusters)
+    s.create(s.h.shared)
+    held = Path(s.c.folder, "held")
+    s.place_before_resuming(1, f'[ "$1" != sent ] || {{ touch {held}; while [ -e {held} ]; do sleep 0.1; done; }}')
+    for node, wanted in ((2, "running"), (1, "paused")):  # The master refuses n1 when n2 is the source.
+        number = s.migrate(node, "--detach")["operation"]
+        wait_for(held.exists, "the transfer has ended", 60)
+        expect(state(s, node) == wanted, f"the guest is {wanted} on n{node}")
+        wait_for(lambda: row_of(s.h, 3, "web")["placed"] == "n2", "it is placed on n2")
+        held.unlink()
+        expect(s.outcome(number)[0] == 0, "the migration succeeds")
+        s.runs_on(node)

@@ -1,16 +1,20 @@
 /*
- * storage_mirror.c: the declaration of a storage of type drbd.
+ * drbd.c: one DRBD resource for each volume. Its state is that of the storage beneath it, and
+ * actions/drbd/ has its steps.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/drivers/shared.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/view_names.h"
 #include "proto/records/drbd_row.h"
 #include "proto/text/value.h"
 
 #define PORT_MIN 1024
+#define NEEDS_BACKING "DRBD needs a local storage of type lvm or lvm-thin"
 #define PORT_MAX (UINT16_MAX + 1 - DRBD_SLOTS)
 
 int storage_holds_copies(const struct engine_view *view, const char *name, node_id node,
@@ -20,11 +24,12 @@ int storage_holds_copies(const struct engine_view *view, const char *name, node_
 	struct engine_member member;
 	if (!storage_find(view, name, &below, NULL))
 		return refuse_unknown_storage(view, name, why);
-	if (below.shared || (below.type != STORAGE_LVM && below.type != STORAGE_LVM_THIN))
+	if (storage_lacks(&below, CAPABILITY_DRBD_BACKING, NEEDS_BACKING ": essaim storage list",
+	                  why))
+		return -EINVAL;
+	if (below.shared)
 		verdict_why(why, STEP_FAILED,
-		            "DRBD needs a local storage of type lvm or lvm-thin, but '%s' is %sof "
-		            "type %s: essaim storage list",
-		            name, below.shared ? "shared and " : "", storage_type_name(below.type));
+		            NEEDS_BACKING ", but '%s' is shared: essaim storage list", name);
 	else if (!view_member_by_id(view, view_known_as(view, node), &member))
 		verdict_why(why, STEP_FAILED,
 		            "one of the two nodes has left the cluster: essaim help drbd replace");
@@ -149,3 +154,26 @@ int storage_mirrors_allow(const struct engine_view *view, const char *name,
 	}
 	return 0;
 }
+
+static int source_of(const struct storage_row *row, const char *volume, char *out, size_t size)
+{
+	return snprintf(out, size, STORAGE_DRBD_LINKS "/%s/%s", row->name, volume);
+}
+
+static bool holds(const struct storage_row *row, const char *source)
+{
+	char prefix[sizeof STORAGE_DRBD_LINKS + NAME_MAX_SIZE + 2];
+	return strncmp(source, prefix, (size_t)source_of(row, "", prefix, sizeof prefix)) == 0;
+}
+
+const struct storage_driver drbd_driver = {
+    .capabilities = CAPABILITY_VOLUMES | CAPABILITY_SHARED_BLOCKS | CAPABILITY_SHARED |
+                    CAPABILITY_REPLICATED_VOLUMES,
+    .source_option = "on",
+    .steps = "drbd",
+    .disk_kind = DISK_DEVICE,
+    .configure = storage_take_mirror,
+    .check = storage_mirror_check,
+    .source_of = source_of,
+    .holds = holds,
+};

@@ -1,0 +1,80 @@
+/*
+ * snapshot.h: a snapshot is a kept state (guest_state.h) with a name.
+ *
+ * In its record, each disk goes `from` the guest's disk `to` a copy that the record owns. For a
+ * DRBD volume that is a logical volume beside the backing one. The record's `source` has all
+ * copies, and its `peer` has the replicated ones and the firmware's state.
+ *
+ * Invariants
+ *   1. Nothing writes to those copies. A revert and a clone copy them again.
+ *   2. Only `vm remove-snapshot` deletes them.
+ *   3. A snapshot that may be incomplete is a `remnant`. It has no state, its name is free, and the
+ *      master removes it as soon as its hosts answer.
+ */
+#ifndef ESSAIM_SNAPSHOT_H
+#define ESSAIM_SNAPSHOT_H
+
+#include "actions/vm/history/guest_state.h"
+
+#define SNAPSHOTS_MAX 32 /* of one guest */
+#define SNAPSHOT_GIVEN_NAME_MAX 63
+#define SNAPSHOT_CHANNEL "snapshot"
+#define LEAVE_SNAPSHOTS_KEY "leave_snapshots"
+
+/* ---- snapshot.c ---- */
+
+/* That guest's whole snapshots, the oldest first. Start with `out->tag` empty. */
+bool snapshot_next(const struct engine_view *view, const char *owner, struct disk_list *out);
+/* A remnant only if no whole one has that name. */
+bool snapshot_named(const struct engine_view *view, const char *owner, const char *name,
+                    struct disk_list *out);
+/* By its name or ID, for a guest's name or UUID. It may be a remnant. 0 or -errno. */
+int snapshot_find(const struct engine_view *view, const char *guest, const char *name,
+                  struct disk_list *out, struct step_why *why);
+/* The same for a whole one, with its state and a host that has it and answers. */
+int snapshot_open(const struct plan_context *context, const struct vm_row *guest, const char *name,
+                  struct disk_list *record, struct guest_state *state, struct engine_member *host,
+                  struct step_why *why);
+
+static inline bool snapshot_replicates(const struct disk_copy *disk)
+{
+	return disk->shares && disk->from.kind == DISK_DEVICE;
+}
+
+/* Can that host return to it, or clone it? */
+bool snapshot_is_on(const struct engine_view *view, const struct disk_list *record,
+                    const struct guest_state *state, node_id host);
+/*
+ * For use, not for storing: if one DRBD host has lost its copies, the other becomes both `source`
+ * and `peer`. Firmware state on a dead or removed host is dropped; returns whether there was some.
+ */
+bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct disk_list *record);
+/* Leaves only what the record's peer has. */
+void snapshot_reduce_to_peer(struct disk_list *record);
+/* The copy that it has of the drive with that label, or NULL. */
+const struct disk_copy *snapshot_disk(const struct disk_list *record,
+                                      const struct guest_state *state, const char *label);
+/* Makes that copy the source of `disk`. */
+void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk);
+/* Appends a suffix that no other plan gives to that path. */
+void snapshot_make_unique(const struct plan_context *context, char path[DISK_PATH_SIZE]);
+
+/* Appends to `text` which snapshots only the old host can use. Returns their number. */
+uint32_t snapshots_say_left(const struct engine_view *view, const char *owner, node_id from,
+                            node_id to, char text[OPERATION_TEXT_MAX + 1]);
+/* The same for all snapshots of a guest that is deleted. */
+void snapshots_say_staying(const struct engine_view *view, const char *owner,
+                           char text[OPERATION_TEXT_MAX + 1]);
+
+/* ---- snapshot_plan.c ---- */
+
+/* Positions among the targets. The first two are the guest's host. */
+enum { SNAPSHOT_READER, SNAPSHOT_WRITER, SNAPSHOT_PEER };
+
+int snapshot_validate(const struct plan_context *context, struct step_why *why);
+int snapshot_plan(const struct plan_context *context, struct operation_plan *out,
+                  struct step_why *why);
+
+extern const struct verb verb_vm_snapshot, verb_snapshot_workflow, verb_vm_remove_snapshot;
+
+#endif

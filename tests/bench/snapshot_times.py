@@ -1,0 +1,62 @@
+"""Snapshots in a folder on XFS: the pause against `cp --reflink`, and the times for two amounts of data.
+
+The guest writes a counter 200 times a second. The pause is the longest time without a write.
+"""
+import os
+import statistics
+import subprocess
+import time
+from typing import Any, Callable
+
+import counter
+import hosts
+from disk_copy import closing_clusters
+from everyday_site import MIB, run, site
+from guest_snapshots import XFS, add_xfs
+from migration_pause import HERTZ, pause_ms
+from migration_site import Site
+from report import figure
+
+TRIALS = 7
+SIZES_MIB = {"small": 100, "large": 1024}
+
+
+def milliseconds(work: Callable[..., Any], *arguments: Any) -> float:
+    start = time.monotonic()
+    work(*arguments)
+    return 1000 * (time.monotonic() - start)
+
+
+def measure_pause(s: Site) -> None:
+    s.create(XFS, ballast_mib=SIZES_MIB["small"], hertz=HERTZ)
+    disk, ours, plain = s.file(1, s.path), [], []
+    for trial in range(TRIALS):
+        ours.append(pause_ms(lambda: counter.read(disk), lambda: run(s, "vm", "snapshot", "web")))
+        plain.append(milliseconds(subprocess.check_call, ["cp", "--reflink=always", disk, f"{disk}.{trial}"]))
+    run(s, "vm", "stop", "web")
+    figure("snapshot", 3, "xfs", "ms of pause", ours, None, 1)
+    figure("snapshot", 3, "xfs", "ms of cp --reflink", plain, None, 1)
+    figure("snapshot", 3, "xfs", "ms of pause beyond that", [a - b for a, b in zip(ours, plain)], 100, 1)
+
+
+def measure_times(s: Site) -> None:
+    for name, mib in SIZES_MIB.items():
+        run(s, "vm", "create", name, "--memory", "16M", "--disk", f"{mib}M@xfs", "--node", "n1")
+        with s.file(1, f"{XFS}/{name}.raw").open("r+b") as disk:
+            disk.writelines([os.urandom(MIB)] * mib)
+            os.fsync(disk)
+    for words in ("snapshot {0} s{1}", "revert {0} --to s{1} --confirm {0}", "clone {0} {0}{1}"):
+        small, large = zip(*([milliseconds(run, s, "vm", *words.format(name, trial).split()) for name in SIZES_MIB]
+                             for trial in range(TRIALS)))
+        verb = words.split()[0]
+        figure("snapshot", 3, "xfs", f"ms of a {verb} of 100 MiB", small, None, 0)
+        figure("snapshot", 3, "xfs", f"{verb} of 1 GiB relative to that",
+               [statistics.median(large) / statistics.median(small)], 1.5, 2)
+
+
+def snapshot() -> None:
+    hosts.RUN_IN_MEMORY = True
+    with closing_clusters() as clusters:
+        s = add_xfs(site(clusters), mib=4096)
+        measure_pause(s)
+        measure_times(s)

@@ -1,0 +1,177 @@
+"""Every type of storage against every verb, on real storage.
+
+A verb either leaves the right bytes, or is refused for a capability that the storage does not list. The volume groups
+are full of old data, and the test image has holes.
+"""
+import re
+from typing import Any
+
+import counter
+import nfs_real
+from backup_site_real import BackupSite
+from case import case
+from import_files import MIB, contents, vma_parts
+from site_of import expect, wait_for
+from stack_site import ACCEPT_PARTITIONS
+
+NEEDS_WHOLE_IMAGE = True
+# By the names of the storages.
+PATHS = {"r0": "/dev/r0/{}", "tank": "", "wide": "/dev/vg0/{}", "nas": "/srv/nas/{}.raw", "vms": "/srv/vms/{}.raw",
+         "fast": "/dev/vg0/{}", "mirror": "/dev/essaim/mirror/{}"}
+# All together would exceed the time limit of a scenario.
+PARTS = {"replicated": ("r0", "mirror"), "logical": ("wide", "fast"), "others": ("tank", "nas", "vms")}
+BOOT_BYTES = 1024  # The guest writes only here.
+URL = "http://10.9.0.1:8080/image"
+
+
+class ContractSite(BackupSite):
+    def __init__(self, new_site: Any) -> None:
+        super().__init__(new_site)
+        image = counter.image(20)[:BOOT_BYTES].ljust(3 * MIB, b"\0") + contents(MIB)
+        for machine in self.site:
+            machine.put("/root/image", image)
+        self.digest = self.sh("b", "sha256sum /root/image").split()[0]
+        self.b.put("/root/dump.vma", b"".join(vma_parts("memory: 16\nvga: none\nvirtio0: local:disk\n",
+                                                        {"drive-virtio0": image})))
+        self.sh("a", f"{ACCEPT_PARTITIONS}; busybox httpd -p 10.9.0.1:8080 -h /root; lvcreate -qy -L 64M -n nfs vg0")
+        nfs_real.serve(self.site["a"], "/dev/vg0/nfs")
+        self.sh("b", "mkdir /srv/nas; mount -t nfs -o vers=4.2 10.9.1.1:/ /srv/nas")
+        self.run("storage add nas --type nfs --source 10.9.1.1:/ --path /srv/nas --nodes b")
+        self.run("storage add tank --type zfs --pool tank --nodes b")
+        self.run(self.create_stack("48M"))
+        self.sh("b", "mkdir /srv/home")
+        self.run("storage add home --type dir --path /srv/home --nodes b")
+        self.run("vm create origin --memory 16M --image /root/image --disk 4M@home")
+        self.run("backup run origin")
+
+
+class Contract:
+    """The verbs, on one storage."""
+
+    def __init__(self, lab: ContractSite, storage: str) -> None:
+        self.lab, self.storage = lab, storage
+        self.capabilities = lab.essaim(f"storage show {storage}", "b")["capabilities"]
+
+    def does(self, words: str, *needs: str) -> bool:
+        """`STORAGE` stands for the storage. Returns False after the right refusal."""
+        missing = [need for need in needs or ("volumes",) if need not in self.capabilities]
+        status, said = self.lab.attempt(words.replace("STORAGE", self.storage))
+        right = status != 0 and f"lacks the capability '{missing[0]}'" in said if missing else status == 0
+        expect(right, f"{self.storage}, which lacks {missing}: essaim {words}: {status} {said}")
+        return not missing
+
+    def path(self, volume: str) -> str:
+        return PATHS[self.storage].format(volume)
+
+    def expect_image(self, volume: str) -> None:
+        path = self.path(volume)
+        if "replicated-volumes" in self.capabilities:  # A Secondary cannot be opened.
+            path = f"$(drbdadm sh-ll-dev {self.lab.resource(f'{self.storage}/{volume}')})"
+        self.lab.sh("b", f"dd if={path} bs=4M count=1 iflag=direct | cmp -i {BOOT_BYTES} - /root/image")
+
+    def expect_disk(self, guest: str) -> None:
+        definition = self.lab.sh("b", f"cat /etc/libvirt/qemu/{guest}.xml")
+        expect(f"'{self.path(guest)}'" in definition, f"{guest} is on {self.storage}: {definition}")
+        if any(name.startswith("replicated") for name in self.capabilities):
+            expect("cache='writethrough'" in definition, f"{guest} has DRBD's cache mode: {definition}")
+        self.expect_image(guest)
+
+    def delete(self, guest: str) -> None:
+        self.does(f"vm delete {guest} --confirm {guest}")
+        self.does(f"volume confirm {guest}")
+
+    def volumes(self) -> None:
+        self.does("storage files STORAGE", "files")
+        self.does("volume create STORAGE/sparse 4M --sparse --dry-run", "volumes", "files")
+        if "shrink" not in self.capabilities:  # shrink.py has the case that works.
+            self.does("volume shrink STORAGE/any 4M --dry-run", "shrink")
+        if not self.does("volume upload /root/image STORAGE/first"):
+            return
+        self.does("volume extend STORAGE/first +4M")
+        self.does("volume rename STORAGE/first second")
+        self.expect_image("second")
+        if self.does("volume snapshot STORAGE/second frozen", "volume-snapshots"):
+            self.lab.sh("b", f"dd if=/dev/urandom of={self.path('second')} bs=64k count=1 conv=notrunc,fsync")
+            self.expect_image("frozen")
+            self.does("volume remove STORAGE/frozen")
+        self.does("volume remove STORAGE/second")
+
+    def transfers(self) -> None:
+        for words in (f"volume download {URL} STORAGE/new --sha256 {self.lab.digest}",
+                      "volume copy home/origin STORAGE/new"):
+            if self.does(words):
+                self.expect_image("new")
+                self.does("volume remove STORAGE/new")
+
+    def new_guests(self) -> None:
+        for words in ("vm clone origin new --storage STORAGE",
+                      "vm import /root/dump.vma --name new --copy --storage STORAGE",
+                      "backup restore origin --as new --storage STORAGE"):
+            if self.does(words):
+                self.expect_disk("new")
+                self.delete("new")
+
+    def guest_snapshots(self) -> None:
+        if not self.does("vm clone origin old --storage STORAGE"):
+            return
+        self.does("vm snapshot old good")
+        number = self.lab.essaim("vm revert old --to good --confirm old --detach", "b")["operation"]
+        self.does(f"op wait {number}")
+        self.does(f"volume confirm {number}")
+        self.expect_image("old-2" if "replicated-volumes" in self.capabilities else "old")
+        self.does("vm remove-snapshot old good")
+        self.delete("old")
+
+    def running_guest(self) -> None:
+        self.lab.run("vm clone origin live")
+        self.lab.run("vm start live")
+        if self.does("vm migrate live --storage STORAGE"):
+            self.lab.counts(self.path("live"))
+            self.expect_disk("live")
+            self.does("vm confirm live")
+            if "shared-blocks" not in self.capabilities:  # snapshots_real.py has the others.
+                self.does("vm snapshot live", "shared-blocks")
+        self.does("vm attach live --disk 4M@STORAGE")
+        self.lab.run("vm stop live")
+        self.lab.run("vm delete live --confirm live")
+        self.lab.run("volume confirm live")
+
+    def check(self) -> None:
+        def present() -> str:
+            return str(self.lab.sh("b", "lvs -o name 2>/dev/null; ls -A /srv/vms /srv/nas /srv/home"))
+        before = present()
+        for part in (self.volumes, self.transfers, self.new_guests, self.guest_snapshots, self.running_guest):
+            part()
+        expect(present() == before, f"nothing is left on {self.storage}: {present()}")
+
+
+def split_stack_receives_nothing(lab: ContractSite) -> None:
+    lab.sh("b", "drbdadm disconnect --force r0")
+    wait_for(lambda: lab.essaim("drbd show r0")["resources"][0]["verdict"] != "fine", "the break is reported", step=1)
+    lab.run("vm clone origin new --storage r0", says="essaim drbd show r0", status=1)
+
+
+def check_storages(new_site: Any, names: tuple[str, ...]) -> None:
+    lab = ContractSite(new_site)
+    types = re.findall(r"dir\|[\w|-]+", lab.run("help storage add"))[0].split("|")
+    tested = [lab.essaim(f"storage show {storage}")["type"] for part in PARTS.values() for storage in part]
+    expect(sorted(tested) == sorted(types), f"each of {types} has a storage here")
+    for storage in names:
+        Contract(lab, storage).check()
+    if "r0" in names:
+        split_stack_receives_nothing(lab)
+
+
+@case("storage contract: every verb works on drbd-lvm and drbd, or is refused for a capability", lasts=1600)
+def replicated(new_site: Any) -> None:
+    check_storages(new_site, PARTS["replicated"])
+
+
+@case("storage contract: every verb works on lvm-thin and lvm, or is refused for a capability", lasts=1600)
+def logical(new_site: Any) -> None:
+    check_storages(new_site, PARTS["logical"])
+
+
+@case("storage contract: every verb works on zfs, nfs and dir, or is refused for a capability", lasts=1600)
+def others(new_site: Any) -> None:
+    check_storages(new_site, PARTS["others"])

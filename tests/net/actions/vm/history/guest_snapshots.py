@@ -1,0 +1,227 @@
+"""Snapshots, templates and clones in folders. tests/lab/snapshots_real.py has thin LVM and DRBD."""
+import contextlib
+import fcntl
+import os
+import shutil
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any, Iterator
+
+import container_site
+import container_template
+import counter
+import daemon
+from case import case
+from cluster import expect, wait_for
+from everyday_site import MIB, disks, refused, result_of, run, site, volumes, xml
+from migration_site import Site
+from reflinks import mount_xfs
+from restore_identity import stamp, stamps
+from vm_needs import LOCAL, shown, state_files
+from vms import die
+
+XFS = f"{LOCAL}/xfs"
+TPM = "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>"
+
+
+def add_xfs(s: Site, mib: int = 512) -> Site:
+    mount_xfs(XFS, s.h[1].within(), mib)
+    s.file(2, XFS).mkdir()
+    s.declare("xfs")
+    return s
+
+
+def snapshots(s: Site, name: str = "web") -> dict[str, Any]:
+    s.c.essaim(3, "node", "sync", as_json=False)
+    return {state["snapshot"]: state for state in s.c.essaim(3, "vm", "history", name)["states"] if "snapshot" in state}
+
+
+def revert(s: Any, snapshot: str, name: str = "web") -> None:
+    run(s, "vm", "revert", name, "--to", snapshot, "--confirm", name)
+
+
+def free_bytes(s: Site) -> int:
+    return shutil.disk_usage(s.file(1, XFS)).free
+
+
+def copies(s: Site) -> list[Path]:
+    return [*s.file(1, LOCAL).glob("*/*.kept-s*"), *s.file(1, LOCAL).glob("*/.*.copy")]
+
+
+@case("snapshot: disks, definition and firmware return again and again, and only a removal ends it", lasts=30)
+def whole_state(clusters: list[Any]) -> None:
+    s = add_xfs(site(clusters))
+    run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@xfs", "--disk", "1M@local", "--node", "n1",
+        "--firmware", "uefi", "--tpm")
+    run(s, "vm", "start", "web")
+    refused(s, "vm", "snapshot", "web", "good", says="essaim backup run web --label good")
+    run(s, "vm", "stop", "web")
+    stamp(s, "web", "a", "b")
+    files = {file: file.read_bytes() for file in state_files(s.h, 1, "web", shown(s.h, "web")["uuid"])}
+    run(s, "vm", "snapshot", "web", "good")
+    for name, says in (("good", "already"), ("12", "ID of a kept state"), ("a b", "cannot be the name")):
+        refused(s, "vm", "snapshot", "web", name, says=says, dry_run=False)
+    refused(s, "vm", "revert", "web", "--confirm", "web", says="no old disks", dry_run=False)
+    refused(s, "vm", "confirm", "web", says="no old disks", dry_run=False)
+    refused(s, "volume", "confirm", snapshots(s)["good"]["id"], says="vm remove-snapshot", dry_run=False)
+    refused(s, "vm", "migrate", "web", "--to", "n2", says="--leave-snapshots")
+    for changes in ([("vm", "set", "web", "--memory", "80M"), ("volume", "extend", "xfs/web", "+1M")],
+                    [("vm", "migrate", "web", "--to", "n2", "--leave-snapshots"), ("vm", "confirm", "web")],
+                    [("vm", "delete", "web", "--confirm", "web"), ("volume", "confirm", "web")]):
+        stamp(s, "web", "later", "later")
+        for file in files:
+            file.write_text("later")
+        for words in changes:
+            run(s, *words)
+        revert(s, "good")
+        expect(stamps(s, "web") == ["a", "b"] and xml(s, "web").findtext("memory") == str(64 * 1024), str(changes))
+        expect(all(file.read_bytes() == data for file, data in files.items()), f"its firmware is back: {changes}")
+    expect(volumes(s) == {"xfs/web", "local/web-disk2"}, f"its volumes have their names: {volumes(s)}")
+    state = snapshots(s)["good"]
+    with s.file(1, state["disks"][1]["path"]).open("rb"):
+        refused(s, "vm", "remove-snapshot", "web", "good", says="in use", dry_run=False)
+    expect(snapshots(s)["good"]["whole"] and len(copies(s)) == 2, "a refused removal leaves it whole")
+    run(s, "vm", "remove-snapshot", "web", "good")
+    left = copies(s) + list(Path(s.h[1].folder).rglob(f"*.kept-{state['id']}-*"))
+    expect(not left and not snapshots(s) and stamps(s, "web") == ["a", "b"], f"only the snapshot is gone: {left}")
+
+
+@case("snapshot: a running guest's takes no space, can be cloned, and a job removes only its own", lasts=25)
+def running(clusters: list[Any]) -> None:
+    s = add_xfs(site(clusters))
+    s.create(XFS, ballast_mib=16)
+    before, free = counter.read(s.file(1, s.path)).count, free_bytes(s)
+    expect("it was paused for" in run(s, "vm", "snapshot", "web", "manual"), "the outcome has the pause")
+    copy = s.file(1, snapshots(s)["manual"]["disks"][0]["path"])
+    s.counts_on(1, boots=1)
+    expect(before <= counter.read(copy).count < counter.read(s.file(1, s.path)).count, "it is of that instant")
+    run(s, "vm", "set", "web", "--description", "later")
+    run(s, "vm", "clone", "web", "twin", "--snapshot", "manual")
+    expect(s.file(1, disks(s, "twin")[0]).read_bytes() == copy.read_bytes() and
+           not xml(s, "twin").findtext("description"), "the clone has the snapshot's disk and definition")
+    expect(free - free_bytes(s) < 4 * MIB, "both share the guest's blocks")
+    refused(s, "vm", "snapshot", "web", "--keep", "2", says="is for jobs", dry_run=False)
+    taken = []
+    for runs in (1, 3):
+        run(s, "job", "add", "nightly", "--every", "1d", "--", "vm", "snapshot", "web", "--keep", "2")
+        for _ in range(runs):
+            run(s, "op", "wait", result_of(s, "job", "run", "nightly")["operation"])
+            taken.append(list(snapshots(s))[-1])
+        run(s, "job", "remove", "nightly")
+    expect(list(snapshots(s)) == ["manual", taken[0], *taken[2:]], f"of {taken} remain: {list(snapshots(s))}")
+    expect("migrates live" in run(s, "node", "evacuate", "n1", "--dry-run"), "snapshots do not prevent an evacuation")
+    s.run(1, "fallocate", "-l", str(free_bytes(s) - 8 * MIB), f"{XFS}/filler")
+    refused(s, "vm", "snapshot", "web", says="must stay free", dry_run=False)
+    s.counts_on(1, boots=1)
+    run(s, "vm", "stop", "web")
+    revert(s, "manual")
+    expect(s.file(1, s.path).read_bytes() == copy.read_bytes(), "a revert works on the full storage")
+
+
+@contextlib.contextmanager
+def held_in_its_pause(s: Site) -> Iterator[int]:
+    """The helper reads the TPM's files during the pause, and waits for our lease. Gives its process ID."""
+    signal.signal(signal.SIGIO, signal.SIG_IGN)
+    with next(Path(s.h[1].folder).glob("lib/swtpm/*/tpm2")).joinpath("held").open("w") as held:
+        fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        number = result_of(s, "vm", "snapshot", "web", "--detach")["operation"]
+        wait_for(lambda: fcntl.fcntl(held, fcntl.F_GETLEASE) != fcntl.F_WRLCK, "the helper reads the TPM's state")
+        yield next(int(path.parent.name) for path in Path("/proc").glob("[0-9]*/cmdline") if is_helper(path))
+    code, said = s.outcome(number)
+    expect(code != 0 and not snapshots(s) and not copies(s), f"no snapshot is left: {said} {copies(s)}")
+
+
+def is_helper(command_line: Path) -> bool:
+    with contextlib.suppress(OSError):
+        return command_line.read_bytes() == b"backup\0take\0"
+    return False
+
+
+@case("snapshot: the host resumes the guest if the helper hangs or dies, with or without its daemon", lasts=40)
+def deadline(clusters: list[Any]) -> None:
+    s = add_xfs(site(clusters))
+    s.create(XFS, more=TPM)
+    s.lead(3)
+    with held_in_its_pause(s):
+        expect(s.h[1].virsh("domstate", "web").stdout.strip() == "paused", "the guest is paused")
+        s.counts_on(1, boots=1)
+    hand = s.c[1].process.pid
+    essaimd = int(Path(f"/proc/{hand}/task/{hand}/children").read_text().split()[0])
+    with held_in_its_pause(s) as helper:
+        os.kill(essaimd, signal.SIGSTOP)
+        os.kill(helper, signal.SIGKILL)
+        s.counts_on(1, boots=1)
+        os.kill(essaimd, signal.SIGCONT)
+    with held_in_its_pause(s) as helper:
+        s.c[1].process.terminate()
+        wait_for(lambda: not Path(f"/proc/{essaimd}").exists(), "the daemon has stopped")
+        os.kill(helper, signal.SIGKILL)
+        s.c[1].process.wait(30)
+        s.counts_on(1, boots=1)
+        s.c[1].start()
+    expect("it was interrupted" in s.c.essaim(3, "audit")[-1]["text"], "it is not taken again at a later instant")
+    s.h.become(3, "web", {"n1": "running"})
+    run(s, "vm", "pause", "web")
+    run(s, "vm", "snapshot", "web")
+    expect(s.h[1].virsh("domstate", "web").stdout.strip() == "paused", "a user's pause stays")
+
+
+@case("snapshot: one on shared storage keeps that declared, and serves without its dead host's firmware", lasts=20)
+def dead_host(clusters: list[Any]) -> None:
+    s = site(clusters)
+    s.lead(3)
+    run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@vms", "--node", "n1", "--firmware", "uefi")
+    stamp(s, "web", "good")
+    for words in ("vm start web", "vm stop web", "vm snapshot web good", "vm delete web --confirm web",
+                  "volume confirm web"):
+        run(s, *words.split())
+    refused(s, "storage", "remove", "vms", says="vm remove-snapshot", dry_run=False)
+    die(s.h, 1)
+    wait_for(lambda: s.c.essaim(3, "node", "declare-dead", "n1", "--confirm", "n1", check=False).returncode == 0,
+             "n1 is declared dead", 60, 0.5)
+    expect(snapshots(s)["good"]["firmware_lost"], "the history shows the loss")
+    expect("do not return" in run(s, "vm", "revert", "web", "--to", "good", "--confirm", "web"), "so does the outcome")
+    expect(s.file(2, disks(s, "web", 2)[0]).read_bytes().startswith(b"good"), "n2 has the snapshot's disk")
+
+
+@case("template: it cannot start, and ten clones at once share its blocks and survive it", lasts=25)
+def template(clusters: list[Any]) -> None:
+    s = add_xfs(site(clusters))
+    run(s, "vm", "create", "gold", "--memory", "16M", "--disk", "64M@xfs", "--node", "n1")
+    with s.file(1, disks(s, "gold")[0]).open("r+") as disk:
+        disk.write("gold".ljust(8 * MIB))
+    run(s, "vm", "start", "gold")
+    refused(s, "vm", "set", "gold", "--template", "yes", says="essaim vm shutdown gold")
+    run(s, "vm", "stop", "gold")
+    run(s, "vm", "set", "gold", "--template", "yes")
+    refused(s, "vm", "start", "gold", says="it is a template")
+    refused(s, "vm", "set", "gold", "--autostart", "yes", says="--template no", dry_run=False)
+    expect("it is a template" in s.h[1].virsh("start", "gold", check=False).stderr, "virsh cannot start it either")
+    names, free = [f"web{number}" for number in range(10)], free_bytes(s)
+    with ThreadPoolExecutor(len(names)) as pool:
+        list(pool.map(lambda name: s.c.essaim(3, "--timeout", "3m", "vm", "clone", "gold", name, as_json=False,
+                                              timeout=200), names))
+    expect(free - free_bytes(s) < 4 * MIB, "they take no space")
+    run(s, "vm", "delete", "gold", "--confirm", "gold")
+    run(s, "volume", "confirm", "gold")
+    expect(all(s.file(1, f"{XFS}/{name}.raw").read_bytes().startswith(b"gold ") for name in names), "each has the data")
+    run(s, "vm", "start", "web0")
+
+
+@case("snapshot: a running container's has its unflushed files, for a revert and for a clone", lasts=25)
+def container(clusters: list[Any]) -> None:
+    with container_site.site(clusters) as s:
+        shutil.copy(Path(daemon.HAND).with_name("essaim-backup"), Path(s.c.folder, "hand"))
+        mount_xfs(container_site.LOCAL, s.hosts[1].within())
+        s.create("web", s.template("box.tar.gz", container_template.busybox()), disk="32M@local")
+        s.start("web")
+        s.sh("web", "echo first >/note")
+        s.run("vm", "snapshot", "web", "good")
+        s.sh("web", "echo second >/note; sync")
+        s.run("vm", "clone", "web", "twin", "--snapshot", "good")
+        s.run("vm", "stop", "web")
+        revert(s, "good")
+        for name in ("web", "twin"):
+            s.start(name, boots=2)
+            expect(s.sh(name, "cat /note; hostname").split() == ["first", name], f"{name} has the snapshot's file")

@@ -1,0 +1,184 @@
+/* Which snapshot a name means, which hosts have it, and when none is taken. */
+#include <stdlib.h>
+
+#include "actions/storage/storage_rows.h"
+#include "actions/vm/history/snapshot.h"
+#include "tests/unit/decisions/fixtures/volume_group.h"
+
+static void keep_snapshot(int number, const char *name, bool remnant)
+{
+	char tag[VOLUME_TAG_MAX + 1];
+	say(tag, sizeof tag, "essaim-%d-0", number);
+	keep_state(tag, web, NULL, NULL);
+	say(list.snapshot, sizeof list.snapshot, "%s", name);
+	list.remnant = remnant;
+	update_record();
+}
+
+static void assert_order(const char *owner, const char *expected)
+{
+	char found[64] = "";
+	for (list.tag[0] = '\0'; kept_next_in_order(view, owner, &list);)
+		say(found + strlen(found), sizeof found - strlen(found), " %d",
+		    (int)kept_operation(&list));
+	assert_string_equal(found, expected);
+}
+
+static void only_a_guests_own_history_has_whole_snapshots(void **state)
+{
+	begin("");
+	keep_snapshot(10, "good", false);
+	keep_snapshot(9, "failed", true);
+	keep_disk("essaim-11-0", OTHER_UUID);
+	keep_state("essaim-12-0", web, "/vms/\"snapshot\":", "/vms/new");
+	assert_order(WEB_UUID, " 9 10 12");
+	assert_order(NULL, " 9 11 12");
+}
+
+static void a_name_means_a_remnant_only_without_a_whole_snapshot(void **state)
+{
+	begin("");
+	keep_snapshot(7, "good", true);
+	assert_true(snapshot_named(view, WEB_UUID, "good", &list) && list.remnant);
+	keep_snapshot(8, "good", false);
+	keep_snapshot(9, "good", true);
+	assert_true(snapshot_named(view, WEB_UUID, "good", &list) && !list.remnant);
+}
+
+static void only_a_rotation_exceeds_the_limit(void **state)
+{
+	FOR_VARIANTS("full remnant rotation")
+	{
+		begin("");
+		for (int number = 1; number <= SNAPSHOTS_MAX; number++)
+			keep_snapshot(number, "old", number == 1 && is("remnant"));
+		give("name", "web");
+		if (is("rotation"))
+			give("replaces", "yes");
+		assert_only_in("remnant rotation", is_accepted("vm", "snapshot"));
+	}
+}
+
+static void a_host_has_lost_its_copy_only_by_a_later_report(void **state)
+{
+	FOR_VARIANTS("both lost just-taken unreported")
+	{
+		begin_group(false);
+		report_group(B, 'b', false);
+		if (!is("both"))
+			set_fact(A, FACT_KEY_LVM "/0", (struct bytes){0});
+		if (is("unreported"))
+			set_fact(A, FACT_KEY_LVM, (struct bytes){0});
+		list = (struct disk_list){.source = A, .peer = B, .snapshot = "good", .count = 1};
+		list.disks[0] =
+		    (struct disk_copy){.from.kind = DISK_DEVICE,
+		                       .to = {DISK_LVM, .path = "/dev/vg/data", .storage = "lv"},
+		                       .shares = true};
+		snapshot_drop_lost(view, is("just-taken") ? SECOND : 3600 * SECOND, &list);
+		assert_only_in("lost", list.source == B);
+	}
+}
+
+static void firmware_is_given_up_only_when_its_host_is(void **state)
+{
+	FOR_VARIANTS("there silent dead removed replicated")
+	{
+		begin("");
+		list = (struct disk_list){.source = is("removed") ? GONE : C,
+		                          .peer = is("replicated") ? B : 0,
+		                          .snapshot = "good",
+		                          .firmware = {"/nvram/web"}};
+		if (!is("there"))
+			silence(C, !is("silent"));
+		assert_only_in("dead removed", snapshot_drop_lost(view, 0, &list));
+	}
+}
+
+static void disks_on_two_drbd_storages_are_refused(void **state)
+{
+	FOR_VARIANTS("mirror other")
+	{
+		struct storage_row storage;
+		begin("");
+		struct drbd_row resource = mirror(web, DRBD_PER_DISK);
+		say(resource.copies[0].backing, sizeof resource.copies[0].backing, "/dev/vg/copy");
+		store_resource(&resource);
+		assert_true(storage_find(view, "mirror", &storage, NULL));
+		say(storage.name, sizeof storage.name, is("other") ? "other" : "mirror");
+		store_storage(storage);
+		memcpy(resource.storage, storage.name, sizeof resource.storage);
+		say(resource.volume, sizeof resource.volume, "data");
+		resource.name[1]++;
+		store_resource(&resource);
+		add_volume("mirror", "disk", 0, "first");
+		add_volume(storage.name, "data", 0, "second");
+		equip(web, is("other") ? DISK("/dev/essaim/mirror/disk")
+		                             DRIVE("vdb", "/dev/essaim/other/data", "")
+		                       : DISK("/dev/essaim/mirror/disk")
+		                             DRIVE("vdb", "/dev/essaim/mirror/data", ""));
+		guest(A, web, VM_OFF);
+		give("name", "web");
+		assert_only_in("other",
+		               !is_accepted("vm", "snapshot") && says("two drbd storages"));
+	}
+}
+
+static size_t allocations;
+
+static void *counting_malloc(size_t size)
+{
+	allocations++;
+	return malloc(size);
+}
+
+/* Decoding a record allocates memory. */
+static size_t cost_of_a_confirmation(int snapshots)
+{
+	begin("");
+	keep_disk("essaim-7-0", OTHER_UUID);
+	say(list.disks[0].from.tag, VOLUME_TAG_MAX, "tag-old");
+	update_record();
+	for (int i = 0; i < snapshots; i++)
+		keep_snapshot(100 + i, "nightly", false);
+	give("volume", "7");
+	allocations = 0;
+	json_set_alloc_funcs(counting_malloc, free);
+	assert_true(is_accepted("volume", "confirm"));
+	return allocations;
+}
+
+static void a_plan_decodes_no_snapshot_of_other_guests(void **state)
+{
+	assert_int_equal(cost_of_a_confirmation(20), cost_of_a_confirmation(0));
+}
+
+static void a_snapshot_holds_on_to_a_read_only_volume(void **state)
+{
+	FOR_VARIANTS("same renamed")
+	{
+		begin(DRIVE("vda", "/vms/seed.raw", "<readonly/>"));
+		struct volume_row volume = add_volume("vms", "seed", 0, "tag-1");
+		keep_snapshot(7, "good", false);
+		equip(web, "");
+		guest(A, web, VM_OFF);
+		committed(volume_change(&changes, &volume, true, REGISTRY_ANY));
+		add_volume("vms", is("same") ? "seed" : "other", 0, "tag-1");
+		give("volume", is("same") ? "vms/seed" : "vms/other");
+		assert_true(!is_accepted("volume", "remove") && says("the snapshot 'good'"));
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_plan_decodes_no_snapshot_of_other_guests),
+	    cmocka_unit_test(a_snapshot_holds_on_to_a_read_only_volume),
+	    cmocka_unit_test(only_a_guests_own_history_has_whole_snapshots),
+	    cmocka_unit_test(a_name_means_a_remnant_only_without_a_whole_snapshot),
+	    cmocka_unit_test(only_a_rotation_exceeds_the_limit),
+	    cmocka_unit_test(a_host_has_lost_its_copy_only_by_a_later_report),
+	    cmocka_unit_test(firmware_is_given_up_only_when_its_host_is),
+	    cmocka_unit_test(disks_on_two_drbd_storages_are_refused),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
