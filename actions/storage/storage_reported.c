@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/storage/lvm.h"
 #include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_steps.h"
 
@@ -21,20 +22,53 @@ const struct lvm_volume *logical_volume_reported(const struct engine_view *view,
 	return NULL;
 }
 
+/* NULL: the node reports none. Valid until the next call. */
+static const struct lvm_head *reported_head(const struct engine_view *view, node_id node)
+{
+	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static struct lvm_head head; /* both large */
+	struct arena arena = {scratch, sizeof scratch, 0};
+	struct bytes value;
+	return lvm_own_fact(&(struct step_context){.view = view, .self = node}, FACT_KEY_LVM,
+	                    &value) &&
+	               lvm_head_decode(value, &arena, &head)
+	           ? &head
+	           : NULL;
+}
+
+static bool reports_all_volumes(const struct engine_view *view, node_id node,
+                                const struct lvm_head *head)
+{
+	const struct step_context there = {.view = view, .self = node};
+	uint32_t listed = 0;
+	for (uint32_t number = 0; head != NULL && number < head->page_count; number++) {
+		const struct lvm_page *page = lvm_own_page(&there, number);
+		listed += page != NULL ? page->volume_count : 0;
+	}
+	return head != NULL && lvm_report_is_complete(head, listed);
+}
+
+bool logical_volume_is_absent(const struct engine_view *view, node_id node, const char *path)
+{
+	struct lvm_name name;
+	return lvm_name_from_path(path, &name) &&
+	       logical_volume_reported(view, node, name.group, name.volume) == NULL &&
+	       lvm_own_group(&(struct step_context){.view = view, .self = node}, name.group) !=
+	           NULL &&
+	       reports_all_volumes(view, node, reported_head(view, node));
+}
+
 struct storage_seen storage_reported(const struct engine_view *view, node_id node,
                                      const struct storage_row *storage)
 {
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
-	static struct lvm_head head; /* both large, and used for the length of one call */
 	const struct step_context there = {.view = view, .self = node};
-	struct arena arena = {scratch, sizeof scratch, 0};
-	struct storage_evidence evidence = {.dir = files_folder(&there, storage->name)};
+	struct storage_evidence evidence = {.dir = files_folder(&there, storage->name),
+	                                    .lvm = reported_head(view, node)};
 	struct storage_seen seen;
-	struct bytes value;
-	if (lvm_own_fact(&there, FACT_KEY_LVM, &value) && lvm_head_decode(value, &arena, &head)) {
-		evidence.lvm = &head;
+	if (evidence.lvm != NULL && storage->pool[0] != '\0') {
 		evidence.pool = logical_volume_reported(view, node, storage->group, storage->pool);
-		evidence.pools_known = true;
+		evidence.pools_known =
+		    evidence.pool != NULL || reports_all_volumes(view, node, evidence.lvm);
 	}
 	volume_stack_evidence(view, node, storage, &evidence);
 	storage_see(storage, &evidence, NULL, &seen);

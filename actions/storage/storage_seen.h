@@ -34,7 +34,7 @@ struct storage_evidence {
 	const struct drbd_resource *resource; /* drbd-lvm: the one that was declared */
 	bool drbd_known;                      /* it has told of its resources: no `resource` means that there is none */
 	const struct lvm_volume *pool;        /* lvm-thin */
-	bool pools_known;
+	bool pools_known; /* as lvm_report_is_complete */
 	const struct dir_seen *dir; /* dir, nfs, zfs */
 };
 
@@ -51,5 +51,14 @@ void storage_see(const struct storage_row *row, const struct storage_evidence *e
 
 /* The UUID of the storage's group there; NULL. */
 const struct lvm_uuid *storage_uuid(const struct storage_row *row, const struct lvm_head *lvm);
+
+/*
+ * The pages of a report arrive one by one, and a large report is cut off. A volume is absent only if
+ * this holds for the number of volumes on the pages that have arrived.
+ */
+static inline bool lvm_report_is_complete(const struct lvm_head *head, uint32_t listed)
+{
+	return head->state == INVENTORY_SEEN && head->more == 0 && listed >= head->volume_count;
+}
 
 #endif

@@ -132,13 +132,13 @@ static void find_pool(struct storages *s, const struct storage_row *row, const s
 		    !lvm_page_decode(fact.value, &s->arena, s->page))
 			continue;
 		const struct lvm_volume *found = pool_on(s->page, row);
-		volumes += s->page->volume_count + s->page->more;
+		volumes += s->page->volume_count;
 		if (found != NULL) {
 			*room = *found;
 			e->pool = room;
 		}
 	}
-	e->pools_known = n->told && volumes >= n->lvm.volume_count;
+	e->pools_known = n->told && lvm_report_is_complete(&n->lvm, volumes);
 }
 
 static void find_resource(const struct drbd_holders *h, const struct storages *s, const struct storages_node *n,

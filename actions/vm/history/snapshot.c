@@ -84,23 +84,37 @@ static bool reports_all_copies(const struct engine_view *view, const struct disk
 	return true;
 }
 
-/* As after a disk was replaced. A host whose group is not reported may still have the copies. */
+static bool is_reported_by_now(const struct disk_list *record, instant now_wall)
+{
+	return now_wall / SECOND > (int64_t)record->kept_at_seconds + REPORTED_WITHIN_S;
+}
+
+/* As after a disk was replaced. */
 static bool has_lost_copies(const struct engine_view *view, const struct disk_list *record,
                             node_id host)
 {
-	struct storage_row storage;
-	return storage_find(view, record->disks[0].to.storage, &storage, NULL) &&
-	       storage_reported(view, host, &storage).state == STORAGE_FINE &&
-	       !reports_all_copies(view, record, host);
+	for (uint32_t i = 0; i < record->count; i++) {
+		if (logical_volume_is_absent(view, host, record->disks[i].to.path))
+			return true;
+	}
+	return false;
+}
+
+bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
+                             const struct disk_list *record, const struct disk_copy *disk)
+{
+	return is_reported_by_now(record, now_wall) &&
+	       logical_volume_is_absent(view, record->source, disk->to.path) &&
+	       (!snapshot_replicates(disk) ||
+	        logical_volume_is_absent(view, record->peer, disk->to.path));
 }
 
 bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct disk_list *record)
 {
 	const node_id hosts[] = {record->source, record->peer};
 	struct engine_member source;
-	bool dropped = false,
-	     reported = now_wall / SECOND > (int64_t)record->kept_at_seconds + REPORTED_WITHIN_S;
-	for (size_t i = 0; i < 2 && record->peer != 0 && reported; i++) {
+	bool dropped = false;
+	for (size_t i = 0; i < 2 && record->peer != 0 && is_reported_by_now(record, now_wall); i++) {
 		if (reports_all_copies(view, record, hosts[i]) &&
 		    has_lost_copies(view, record, hosts[1 - i]))
 			record->source = record->peer = hosts[i];

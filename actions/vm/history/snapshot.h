@@ -49,6 +49,9 @@ bool snapshot_is_on(const struct engine_view *view, const struct disk_list *reco
  * and `peer`. Firmware state on a dead or removed host is dropped; returns whether there was some.
  */
 bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct disk_list *record);
+/* Whether that copy is a logical volume which all of its hosts report as absent. */
+bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
+                             const struct disk_list *record, const struct disk_copy *disk);
 /* Leaves only what the record's peer has. */
 void snapshot_reduce_to_peer(struct disk_list *record);
 /* The copy that it has of the drive with that label, or NULL. */

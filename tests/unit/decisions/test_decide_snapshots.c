@@ -1,6 +1,7 @@
 /* Which snapshot a name means, which hosts have it, and when none is taken. */
 #include <stdlib.h>
 
+#include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/history/snapshot.h"
 #include "tests/unit/decisions/fixtures/volume_group.h"
@@ -61,7 +62,7 @@ static void only_a_rotation_exceeds_the_limit(void **state)
 
 static void a_host_has_lost_its_copy_only_by_a_later_report(void **state)
 {
-	FOR_VARIANTS("both lost just-taken unreported")
+	FOR_VARIANTS("both lost just-taken unreported pages-missing")
 	{
 		begin_group(false);
 		report_group(B, 'b', false);
@@ -76,6 +77,32 @@ static void a_host_has_lost_its_copy_only_by_a_later_report(void **state)
 		                       .shares = true};
 		snapshot_drop_lost(view, is("just-taken") ? SECOND : 3600 * SECOND, &list);
 		assert_only_in("lost", list.source == B);
+	}
+}
+
+static void a_volume_is_lost_only_if_no_host_may_have_it(void **state)
+{
+	FOR_VARIANTS("there lost just-taken pages-missing no-group on-peer")
+	{
+		begin_group(false);
+		list = (struct disk_list){.source = A, .peer = is("on-peer") ? B : 0, .count = 1};
+		list.disks[0] = (struct disk_copy){
+		    .from.kind = is("on-peer") ? DISK_DEVICE : DISK_LVM, .shares = true};
+		say(list.disks[0].to.path, DISK_PATH_SIZE, "/dev/vg/%s", is("there") ? "data" : "copy");
+		assert_only_in("lost", snapshot_volume_is_lost(view, is("just-taken") ? 0 : 3600 * SECOND,
+		                                               &list, &list.disks[0]));
+	}
+}
+
+/* After a host has booted, the head of its report can arrive before the page with the pool. */
+static void a_pool_is_missing_only_in_a_complete_report(void **state)
+{
+	const struct storage_row thin = storage_of_group("vg", "pool");
+	FOR_VARIANTS("complete pages-missing")
+	{
+		begin_group(false);
+		assert_int_equal(storage_reported(view, A, &thin).state,
+		                 is("complete") ? STORAGE_MISSING : STORAGE_UNSEEN);
 	}
 }
 
@@ -177,6 +204,8 @@ int main(void)
 	    cmocka_unit_test(a_name_means_a_remnant_only_without_a_whole_snapshot),
 	    cmocka_unit_test(only_a_rotation_exceeds_the_limit),
 	    cmocka_unit_test(a_host_has_lost_its_copy_only_by_a_later_report),
+	    cmocka_unit_test(a_volume_is_lost_only_if_no_host_may_have_it),
+	    cmocka_unit_test(a_pool_is_missing_only_in_a_complete_report),
 	    cmocka_unit_test(firmware_is_given_up_only_when_its_host_is),
 	    cmocka_unit_test(disks_on_two_drbd_storages_are_refused),
 	};
