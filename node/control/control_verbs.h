@@ -14,7 +14,8 @@ typedef void verb_run(struct client *client, const json_t *args);
 /* views_json.c, views_node.c, views_cluster.c: what this node sees; the mind is only asked, never stepped */
 verb_run verb_clock, verb_dns; /* views_facts.c */
 verb_run verb_storage_show; /* views_storages.c */
-verb_run verb_volume_kept, verb_vm_history; /* views_kept.c */
+verb_run verb_volume_kept; /* views_kept.c */
+verb_run verb_vm_history;  /* views_history.c */
 verb_run verb_volume_show; /* views_volumes.c */
 verb_run verb_vm_list, verb_vm_show; /* views_vms.c */
 /* The rows of `vm show`: each place where one of that name or uuid is, on one node or (NULL) on all. NULL: no memory. */

@@ -9,7 +9,8 @@
 #include <unistd.h>
 
 #include "actions/storage/drivers/driver.h"
-#include "actions/vm/history/guest_state.h"
+#include "actions/storage/disk_steps.h"
+#include "actions/vm/history/snapshot.h"
 #include "node/body_clock.h"
 #include "node/observe/usage_history.h"
 #include "node/requests/ok_to_stop.h"
@@ -89,6 +90,29 @@ static bool give_kept_definition(struct tunnel *t, const char *tag)
 	body_clock_read(&now);
 	return state_decode(kept_state(engine_body_view(t->all->body->engine, &now), tag), &state) &&
 	       bufferevent_write(t->near, xml->data, xml->size) == 0 && bufferevent_write(t->near, "", 1) == 0;
+}
+
+/* The paths come from this node's ledger, so that no other file can be probed. NULL, or why not. */
+static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
+{
+	static struct disk_list record; /* too large for the stack */
+	static struct step_why why;
+	char path[DISK_KEPT_PATH_SIZE];
+	struct now now;
+	body_clock_read(&now);
+	const struct engine_view *view = engine_body_view(t->all->body->engine, &now);
+	struct status_view status;
+	gossip_status(t->all->body->gossip, &now, &status);
+	const struct step_context here = {.view = view, .self = status.self};
+	for (record.tag[0] = '\0'; snapshot_next(view, uuid, &record);) {
+		if (record.source != here.self && record.peer != here.self)
+			continue;
+		if (disks_folders_ready(&here, &record, true, &why) != STEP_OK)
+			return why.text;
+		for (uint32_t cursor = 0; snapshot_next_file(&record, &cursor, path);)
+			bufferevent_write(t->near, path, strlen(path) + 1);
+	}
+	return bufferevent_write(t->near, "", 1) == 0 ? NULL : "out of memory";
 }
 
 /* Of a serial console libvirt keeps others away, of a screen nobody does. NULL, or who has it. */
@@ -196,6 +220,10 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 	if (request.count == 4 && strcmp(list[0], "draft") == 0 && !give_kept_definition(t, list[3])) {
 		close(pair[1]);
 		return "its host does not know that snapshot yet: try again";
+	}
+	if (request.count == 2 && strcmp(list[0], SNAPSHOT_FILES_WORD) == 0 && (why = give_snapshot_files(t, list[1])) != NULL) {
+		close(pair[1]);
+		return why;
 	}
 	json_t *answer = request.count == 2 ? own_answer(t->all->body, list[0], list[1]) : NULL;
 	if (answer != NULL)

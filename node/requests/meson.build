@@ -39,6 +39,7 @@ node_sources += files(
   'views/views_facts.c',
   'views/views_host.c',
   'views/views_json.c',
+  'views/views_history.c',
   'views/views_kept.c',
   'views/views_node.c',
   'views/views_storage.c',

@@ -183,6 +183,21 @@ const struct disk_copy *snapshot_disk(const struct disk_list *record,
 	return NULL;
 }
 
+bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
+                        char out[DISK_KEPT_PATH_SIZE])
+{
+	while (*cursor < record->count + FIRMWARE_MAX) {
+		uint32_t i = (*cursor)++;
+		if (i < record->count && record->disks[i].to.kind == DISK_FILE)
+			return disk_kept_path(record, i, out);
+		if (i >= record->count && record->firmware[i - record->count][0] != '\0') {
+			disk_kept_name(record->firmware[i - record->count], record->tag, out);
+			return true;
+		}
+	}
+	return false;
+}
+
 void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk)
 {
 	disk->from = kept->to;

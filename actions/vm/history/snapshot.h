@@ -19,6 +19,7 @@
 #define SNAPSHOTS_MAX 32 /* of one guest */
 #define SNAPSHOT_GIVEN_NAME_MAX 63
 #define SNAPSHOT_CHANNEL "snapshot"
+#define SNAPSHOT_FILES_WORD "missing-files"
 #define LEAVE_SNAPSHOTS_KEY "leave_snapshots"
 
 /* ---- snapshot.c ---- */
@@ -57,6 +58,9 @@ void snapshot_reduce_to_peer(struct disk_list *record);
 /* The copy that it has of the drive with that label, or NULL. */
 const struct disk_copy *snapshot_disk(const struct disk_list *record,
                                       const struct guest_state *state, const char *label);
+/* The paths of its copies that are files or folders. Start with *cursor = 0. */
+bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
+                        char out[DISK_KEPT_PATH_SIZE]);
 /* Makes that copy the source of `disk`. */
 void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk);
 /* Appends a suffix that no other plan gives to that path. */

@@ -80,6 +80,8 @@ static void format_disks(const json_t *state, char *out, size_t size)
 	}
 	if (json_truth(state, "firmware_lost"))
 		snprintf(out + strlen(out), size - strlen(out), ", firmware (lost)");
+	if (json_truth(state, "unchecked"))
+		snprintf(out + strlen(out), size - strlen(out), "; not checked");
 }
 
 static void show_states(const json_t *rows)

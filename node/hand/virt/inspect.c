@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <jansson.h>
 #include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -174,6 +175,26 @@ int inspect_print_identity(const char *path)
 	else
 		return virt_fail(VIRT_REFUSED, "the device %s has no UUID", path);
 	return VIRT_DONE;
+}
+
+int inspect_print_missing(void)
+{
+	char *path = NULL;
+	size_t capacity = 0;
+	struct inspection found;
+	int code = VIRT_DONE;
+	json_t *missing = json_array(), *answer = json_pack("{s:o}", "missing", missing);
+	while (code == VIRT_DONE && getdelim(&path, &capacity, '\0', stdin) > 1) {
+		if (!inspect_path(path, false, &found) || (found.error != 0 && found.error != ENOENT))
+			code = virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
+		else if (found.error == ENOENT && S_ISDIR(found.folder.st_mode))
+			json_array_append_new(missing, json_string(path));
+	}
+	if (code == VIRT_DONE)
+		json_dumpf(answer, stdout, JSON_COMPACT);
+	json_decref(answer);
+	free(path);
+	return code;
 }
 
 static bool is_same_missing_file(const struct inspection *a, const struct inspection *b)

@@ -36,6 +36,11 @@ bool inspections_match(const struct inspection *a, const struct inspection *b);
 int inspect_print_identity(const char *path);
 /* Prints "yes" if a new file in that folder can share the blocks of `path`. */
 int inspect_print_reflinks(const char *path, const char *folder);
+/*
+ * Reads paths, each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...]} with those
+ * whose folder exists without them.
+ */
+int inspect_print_missing(void);
 
 /* As disk_use_by, but by the identity of the file or device. */
 enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,

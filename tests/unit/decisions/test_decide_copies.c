@@ -252,6 +252,18 @@ static void each_half_of_a_classic_stack_keeps_its_own_machines(void **state)
 	}
 }
 
+static void report_stack_group(void)
+{
+	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static struct lvm_head head = {
+	    .state = INVENTORY_SEEN, .page_count = 1, .group_count = 1, .groups = {{.name = "vg1"}}};
+	struct arena arena = {scratch, sizeof scratch, 0};
+	uint8_t value[1024];
+	memset(&head.groups[0].uuid, 'a', LVM_UUID_SIZE);
+	set_fact(A, FACT_KEY_LVM,
+	         (struct bytes){value, lvm_head_encode(&head, &arena, value, sizeof value)});
+}
+
 static void a_classic_stack_gets_new_disks_only_while_it_is_connected(void **state)
 {
 	static struct disk_list list;
@@ -259,22 +271,24 @@ static void a_classic_stack_gets_new_disks_only_while_it_is_connected(void **sta
 	const struct disk_request request = {
 	    .path = "/vms/web", .format = "raw", .storage = "mirror"};
 	uint8_t name[OPERATION_NAME_SIZE];
-	FOR_VARIANTS("right cut old-level")
+	FOR_VARIANTS("right cut old-level unreported")
 	{
 		begin(DRBD_CLASSIC);
 		say(resource.group, sizeof resource.group, "vg1");
 		store_resource(&resource);
 		report_resource(A, side_of("Primary", "UpToDate", is("cut") ? NULL : "UpToDate"));
+		if (!is("unreported"))
+			report_stack_group();
 		w.status.level = is("old-level") ? 6 : 7;
 		list = (struct disk_list){.source = A, .target = A};
-		assert_only_in("right cut", disks_add(view, &list, &request, &why) == 0);
+		assert_only_in("right cut unreported", disks_add(view, &list, &request, &why) == 0);
 		assert_only_in("cut", disks_check_targets(view, &list, NULL, &why) == -EBUSY);
 		operation_name(&op->id, name);
 		store_row(
 		    REGISTRY_BLOB, (struct bytes){name, sizeof name},
 		    (struct bytes){(uint8_t *)text, disk_list_encode(&list, text, sizeof text)});
 		assert_only_in("right", disks_may_create(context(), &why) == STEP_OK);
-		assert_only_in("right cut",
+		assert_only_in("right cut unreported",
 		               disks_of(context(), &list) && list.disks[0].to.on_stack);
 		memo_set(op->memo, "storage", "mirror");
 		assert_only_in("cut", volume_storage(context(), &why) == STEP_WAIT);

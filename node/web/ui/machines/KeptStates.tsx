@@ -13,7 +13,7 @@ import { type Guest, isAlive } from "./guests";
 interface KeptState {
   id: string; operation: number; command: string; node: string; whole: boolean; out_of_reach?: boolean;
   age_ms: number; expires: boolean; expires_in_ms: number; disks: { target: string; path: string; contents: string }[];
-  snapshot?: string; peer?: string; firmware_lost?: boolean;
+  snapshot?: string; peer?: string; firmware_lost?: boolean; unchecked?: boolean;
 }
 
 const CONTENTS: Record<string, string> = { later: "of a later state", present: "as it is now" };
@@ -34,6 +34,7 @@ function Disks({ state }: { state: KeptState }) {
       tone={contents === "lost" ? "bad" : undefined}>{target} {CONTENTS[contents] ?? contents}</Badge>)}
     {!state.whole && <Badge tone="bad">{state.out_of_reach ? "its host has left" : "incomplete"}</Badge>}
     {state.firmware_lost && <Badge tone="warn">firmware lost</Badge>}
+    {state.unchecked && <Badge tone="warn" title="Its host could not look for the files.">not checked</Badge>}
   </span>;
 }
 

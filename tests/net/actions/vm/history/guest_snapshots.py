@@ -82,6 +82,14 @@ def whole_state(clusters: list[Any]) -> None:
     with s.file(1, state["disks"][1]["path"]).open("rb"):
         refused(s, "vm", "remove-snapshot", "web", "good", says="in use", dry_run=False)
     expect(snapshots(s)["good"]["whole"] and len(copies(s)) == 2, "a refused removal leaves it whole")
+    for file, field in ((s.file(1, state["disks"][1]["path"]), "'contents': 'lost'"),
+                        (next(Path(s.h[1].folder).rglob(f"*VARS*.kept-{state['id']}-*")), "'firmware_lost': True")):
+        aside = file.rename(f"{file}.aside")
+        damaged = snapshots(s)["good"]
+        expect(not damaged["whole"] and field in str(damaged), f"the history shows that {file} is gone: {damaged}")
+        refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="is missing", dry_run=False)
+        aside.rename(file)
+    expect(stamps(s, "web") == ["a", "b"] and "unchecked" not in snapshots(s)["good"], "those reverts were undone")
     run(s, "vm", "remove-snapshot", "web", "good")
     left = copies(s) + list(Path(s.h[1].folder).rglob(f"*.kept-{state['id']}-*"))
     expect(not left and not snapshots(s) and stamps(s, "web") == ["a", "b"], f"only the snapshot is gone: {left}")
@@ -180,7 +188,7 @@ def dead_host(clusters: list[Any]) -> None:
     die(s.h, 1)
     wait_for(lambda: s.c.essaim(3, "node", "declare-dead", "n1", "--confirm", "n1", check=False).returncode == 0,
              "n1 is declared dead", 60, 0.5)
-    expect(snapshots(s)["good"]["firmware_lost"], "the history shows the loss")
+    expect(snapshots(s)["good"]["firmware_lost"] and snapshots(s)["good"]["unchecked"], "the history shows the loss")
     expect("do not return" in run(s, "vm", "revert", "web", "--to", "good", "--confirm", "web"), "so does the outcome")
     expect(s.file(2, disks(s, "web", 2)[0]).read_bytes().startswith(b"good"), "n2 has the snapshot's disk")
 
