@@ -4679,7 +4679,8 @@ components:
               job: {type: string, description: The job that took the snapshot}
               peer: {type: string, description: The other host that has the snapshot}
               whole: {type: boolean, description: False if a disk or the definition is missing or out of reach}
-              firmware_lost: {type: boolean, description: 'The host with the UEFI variables and TPM state of a snapshot is gone.'}
+              firmware_lost: {type: boolean, description: 'The UEFI variables or TPM state of a snapshot are missing, or their host is gone.'}
+              unchecked: {type: boolean, description: The host of a snapshot could not look for its files}
               out_of_reach: {type: boolean, description: The state needs a host that has left the cluster}
               age_ms: {type: integer}
               expires: {type: boolean}

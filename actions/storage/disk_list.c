@@ -63,6 +63,8 @@ size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity
 	}
 	if (list->origin[0] != '\0')
 		json_object_set_new(all, "origin", json_string(list->origin));
+	if (list->blank_firmware != 0)
+		json_object_set_new(all, "blank_firmware", json_integer(list->blank_firmware));
 	if (is_snapshot(list))
 		json_object_update_new(all,
 		                       json_pack("{s:s, s:s, s:I, s:b}", "snapshot", list->snapshot,
@@ -102,6 +104,20 @@ static bool read_name(const json_t *object, const char *key, char *out, size_t c
 	       (out[0] == '\0' || program_volume_name(out));
 }
 
+static bool fits_kind(const struct disk_end *end)
+{
+	switch (end->kind) {
+	case DISK_FILE:
+		return end->path[0] == '/' && !disk_path_is_device(end->path);
+	case DISK_LVM:
+	case DISK_DEVICE:
+		return disk_path_is_device(end->path);
+	case DISK_KINDS:
+		break;
+	}
+	return false;
+}
+
 bool disk_end_read(const json_t *object, struct disk_end *out)
 {
 	uint64_t kind;
@@ -111,8 +127,7 @@ bool disk_end_read(const json_t *object, struct disk_end *out)
 	out->qcow2 = read_flag(object, "qcow2");
 	out->shared = read_flag(object, "shared");
 	out->on_stack = read_flag(object, "on_stack");
-	return read_text(object, "path", out->path, sizeof out->path) && out->path[0] == '/' &&
-	       disk_path_is_device(out->path) == (out->kind != DISK_FILE) &&
+	return read_text(object, "path", out->path, sizeof out->path) && fits_kind(out) &&
 	       read_name(object, "pool", out->pool, sizeof out->pool) &&
 	       read_text(object, "storage", out->storage, sizeof out->storage) &&
 	       read_name(object, "volume", out->volume, sizeof out->volume) &&
@@ -142,6 +157,7 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	out->source = (node_id)json_integer_value(json_object_get(all, "source"));
 	out->target = (node_id)json_integer_value(json_object_get(all, "target"));
 	out->peer = (node_id)json_integer_value(json_object_get(all, "peer"));
+	out->blank_firmware = (unsigned)json_integer_value(json_object_get(all, "blank_firmware"));
 	out->differs = read_flag(all, "differs");
 	out->move = read_flag(all, "move");
 	out->live = read_flag(all, "live");

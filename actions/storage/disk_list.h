@@ -62,7 +62,8 @@ struct disk_end {
 	bool qcow2; /* otherwise raw */
 	bool shared;
 	bool on_stack; /* a target on a replicated group, which its path does not show */
-	char path[DISK_PATH_SIZE];
+	char path[DISK_PATH_SIZE]; /* as the source of a guest's disk; only its kind makes it a path
+	                            */
 	char pool[VOLUME_NAME_MAX + 1];    /* of a thin target */
 	char storage[NAME_MAX_SIZE + 1];   /* "": outside of the declared storages */
 	char volume[VOLUME_TITLE_MAX + 1]; /* "": it has, or gets, no volume row */
@@ -105,6 +106,8 @@ struct disk_list {
 	 * `origin`. */
 	char firmware[FIRMWARE_MAX][DISK_PATH_SIZE]; /* "": none */
 	char origin[VOLUME_TAG_MAX + 1];
+	unsigned
+	    blank_firmware; /* A bit for each that `recover` removes, since `origin` had none. */
 	/* With a name, the targets are a snapshot of the sources (actions/vm/history/snapshot.h).
 	 */
 	char snapshot[SNAPSHOT_NAME_SIZE];

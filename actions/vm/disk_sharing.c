@@ -5,6 +5,8 @@
 
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_steps.h"
+#include "actions/storage/lvm.h"
+#include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/vm_preflight.h"
 
@@ -122,4 +124,46 @@ void disk_choose_sharing(const struct plan_context *context, const struct vm_nee
 	disk->shares = view_level(context->view) >= SHARING_LEVEL &&
 	               !has_backing_file(needs, label) && can_share(context, list, disk, why);
 	disk->allocate = disk->allocate && !disk->shares;
+}
+
+/* ---- room in thin pools ---- */
+
+static int check_pool(const struct lvm_volume *pool, bool with_data, struct step_why *why)
+{
+	if (pool == NULL || ((!with_data || pool->data_fill / 100 < POOL_NEARLY_FULL) &&
+	                     pool->metadata_fill / 100 < POOL_NEARLY_FULL))
+		return 0;
+	verdict_why(why, STEP_FAILED, POOL_FULL_TEXT, pool->name, pool->data_fill / 100,
+	            pool->metadata_fill / 100);
+	return -ENOSPC;
+}
+
+int disk_check_pool(const struct engine_view *view, const struct disk_end *end, node_id node,
+                    struct step_why *why)
+{
+	struct lvm_name name;
+	return lvm_name_from_path(end->path, &name)
+	           ? check_pool(logical_volume_reported(view, node, name.group, end->pool), true,
+	                        why)
+	           : 0;
+}
+
+int disk_check_replica_pools(const struct engine_view *view, const struct disk_copy *disk,
+                             struct step_why *why)
+{
+	struct storage_row mirror, below;
+	struct engine_member host;
+	int status = 0;
+	if (!disk->shares || !storage_find(view, disk->to.storage, &mirror, NULL) ||
+	    !storage_has(&mirror, CAPABILITY_REPLICATED_VOLUMES) ||
+	    !storage_find(view, mirror.source, &below, NULL))
+		return 0;
+	for (uint32_t i = 0; status == 0 && i < mirror.node_count; i++) {
+		if (view_member_by_id(view, view_known_as(view, mirror.nodes[i]), &host) &&
+		    host.state != UNREACHABLE)
+			status = check_pool(
+			    logical_volume_reported(view, host.id, below.group, below.pool), false,
+			    why);
+	}
+	return status;
 }

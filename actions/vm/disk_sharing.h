@@ -20,4 +20,12 @@ void disk_choose_sharing(const struct plan_context *context, const struct vm_nee
 bool disk_backing_of(const struct engine_view *view, const struct disk_end *end, node_id node,
                      struct disk_end *out);
 
+/* These go by the hosts' reports, and return 0 or -ENOSPC. */
+/* Refuses a snapshot if the data or metadata of that end's pool is nearly full. */
+int disk_check_pool(const struct engine_view *view, const struct disk_end *end, node_id node,
+                    struct step_why *why);
+/* Refuses a DRBD volume that shares blocks if the metadata of a pool beneath it is nearly full. */
+int disk_check_replica_pools(const struct engine_view *view, const struct disk_copy *disk,
+                             struct step_why *why);
+
 #endif

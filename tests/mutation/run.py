@@ -41,6 +41,8 @@ GUARDS = {
                       "revert_choose_disks present_copy predecessor",
     "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan "
                      "was_kept_with_state check_storages",
+    "revert_rows.c": "keeps_state store_state is_recorded drop_volumes follow_disk keep_for_good "
+                     "update_other_record revert_rows",
     "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
     "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
                       "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted "
@@ -51,8 +53,7 @@ GUARDS = {
     "verb_maintenance.c": "plan_on_host",
     "verb_restore.c": "is_still_placed has_room can_observe observed has_unchecked_folder",
     "verb_revert.c": "is_as_planned call_newer folders_ready if_deleted is_undefined may_commit delete_copies "
-                     "keeps_state store_state is_recorded drop_volumes follow_disk keep_for_good "
-                     "update_other_record rows overwrites_state_volume",
+                     "overwrites_state_volume",
     "verb_revert_level6.c": "runs_there check_disks check_other_disks revert_place_at revert_check_guest plan "
                             "revert_judge_off revert_judge_newer revert_is_still_off rows",
     "verb_vm_delete.c": "consider check_machine choose is_as_planned folders_ready find_unmarked rows",

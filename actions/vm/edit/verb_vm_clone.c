@@ -115,7 +115,7 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 	struct disk_change *change = &c->changes.list[c->changes.count++];
 	disk_change_to(change, &disk->to);
 	say(change->label, sizeof change->label, "%s", image.label);
-	return 0;
+	return disk_check_replica_pools(c->context->view, disk, c->why);
 }
 
 /* Both machines keep what they do not write to, or are meant to share. */

@@ -199,6 +199,13 @@ const char *need_is_not_own(const struct vm_need *need)
 	           : "its path is too long";
 }
 
+bool need_is_kept_firmware(const struct vm_need *need)
+{
+	return vm_need_is_state(need) && vm_need_at_next_start(need) &&
+	       need_is_not_own(need) == NULL && need->source[0] == '/' &&
+	       !disk_path_is_device(need->source);
+}
+
 static void tag_file(const struct plan_context *context, node_id node, struct disk_end *end)
 {
 	static struct disk_list record; /* Both are too large for the stack. */
@@ -281,8 +288,7 @@ static struct bytes describe(const struct plan_context *context, const struct vm
 	for (uint32_t cursor = 0; vm_needs_next(&vm.needs, &cursor, &need);) {
 		if (!vm_need_at_next_start(&need))
 			continue;
-		if (vm_need_is_state(&need) && need_is_not_own(&need) == NULL &&
-		    need.source[0] == '/' && !disk_path_is_device(need.source))
+		if (need_is_kept_firmware(&need))
 			say(list->firmware[need.kind == NEED_TPM], DISK_PATH_SIZE, "%s",
 			    need.source);
 		if (need.kind == NEED_DISK && strcmp(need.label, FOLDER_LABEL) != 0 &&

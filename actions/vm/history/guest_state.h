@@ -80,6 +80,8 @@ void state_archive_path(const char *uuid, char out[DISK_PATH_SIZE]);
 bool path_is_hypervisor_state(const char *path);
 /* Why a guest cannot give this up as its own; NULL: it can. */
 const char *need_is_not_own(const struct vm_need *need);
+/* Whether these are UEFI variables or TPM state of which a state keeps a copy. */
+bool need_is_kept_firmware(const struct vm_need *need);
 
 /* ---- actions/vm/disk_release.c ---- */
 

@@ -43,6 +43,7 @@ struct revert {
 	struct disk_list record;
 	struct guest_state state;
 	bool has_state, whole;
+	bool firmware_lost;    /* with the host of a snapshot */
 	struct vm_place place; /* without a row if the guest was deleted */
 	struct vm_seen present;
 	struct disk_list leaving, returning, copies;
@@ -60,10 +61,12 @@ int revert_choose_disks(struct revert *r);
 void revert_other_name(const struct revert *r, const struct disk_end *end,
                        char out[VOLUME_TITLE_MAX + 1]);
 
-/* ---- revert_snapshot.c; both return 0 or -errno ---- */
+/* ---- revert_snapshot.c; an int is 0 or -errno ---- */
 
 /* Adds the copy of a snapshot's disk, and makes that the disk which returns to `at->end`. */
 int revert_copy_disk(struct revert *r, struct state_disk *disk, struct disk_location *at);
+/* Where the snapshot is from before the first boot, the present UEFI variables or TPM state go. */
+void revert_blank_firmware(struct revert *r);
 /* Adds the copies to a plan that is otherwise complete. */
 int revert_plan_copies(struct revert *r, struct operation_plan *out);
 
@@ -76,6 +79,28 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
  */
 struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *returning,
                               const char *memo);
+
+/* For revert_workflow.c: what the last call of revert_plan has chosen. */
+struct revert *revert_planned(void);
+
+/* ---- revert_rows.c ---- */
+
+/* What an operation's blob and the ledger say. It is large, and valid until the next load. */
+struct revert_lists {
+	struct disk_list copies, leaving, returning, record;
+	struct guest_state kept;
+};
+
+extern struct revert_lists revert_lists;
+
+bool revert_load(CONTEXT, struct step_why *why);
+/* The disk of `returning` that this copy becomes, or NULL. */
+struct disk_copy *revert_returning_copy(uint32_t index);
+/* Loads, and gives the guest's row after the revert, as revert_rewrite does. */
+struct vm_row *revert_new_row(CONTEXT, struct step_why *why);
+bool revert_is_of_deleted(CONTEXT);
+bool revert_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                 struct step_why *why);
 
 extern const struct verb verb_revert_workflow, verb_revert_state, verb_revert_snapshot;
 

@@ -6,10 +6,8 @@
 
 #include "actions/drbd/drbd_access.h"
 #include "actions/drbd/verb_drbd.h"
-#include "actions/engine/workflow.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/storage_rows.h"
-#include "actions/verbs.h"
 #include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -63,8 +61,8 @@ static int choose_state(const struct plan_context *context, struct step_why *why
 	r->labels[0] = ',';
 	int status = id != NULL ? state_find(context->view, name, id, &r->record, why)
 	                        : find_latest(r, name);
-	if (status == 0)
-		snapshot_drop_lost(context->view, context->now_wall, &r->record);
+	r->firmware_lost =
+	    status == 0 && snapshot_drop_lost(context->view, context->now_wall, &r->record);
 	r->has_state = status == 0 && state_of_record(context->view, &r->record, &r->state);
 	r->whole = r->has_state && (id != NULL || r->record.whole);
 	if (status == 0 && is_snapshot(&r->record) && !r->whole)
@@ -259,6 +257,8 @@ static void begin_lists(struct revert *r)
 		                 !disk_is_shared(r->context->view, r->record.firmware[i])))
 			memcpy(r->returning.firmware[i], r->record.firmware[i], DISK_PATH_SIZE);
 	}
+	if (is_snapshot(&r->record))
+		revert_blank_firmware(r);
 }
 
 static bool store_list(const struct disk_list *list, struct operation_plan *out)
@@ -358,8 +358,8 @@ static bool lacks_firmware(const struct revert *r)
 {
 	struct vm_needs needs;
 	vm_needs_written(r->state.guest.row.definition, &needs);
-	return (r->record.firmware[0][0] == '\0' && vm_needs_find(&needs, NEED_NVRAM, NULL)) ||
-	       (r->record.firmware[1][0] == '\0' && vm_needs_find(&needs, NEED_TPM, NULL));
+	return (r->returning.firmware[0][0] == '\0' && vm_needs_find(&needs, NEED_NVRAM, NULL)) ||
+	       (r->returning.firmware[1][0] == '\0' && vm_needs_find(&needs, NEED_TPM, NULL));
 }
 
 static void describe_plan(const struct revert *r, const char *name, struct operation_plan *out)
@@ -430,92 +430,7 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 	return status != 0 ? status : revert_plan_copies(r, out);
 }
 
-/* ---- volumes that `vm delete` has renamed ---- */
-
-static json_t *new_rename(const struct volume_row *volume, const char *from, const char *to)
+struct revert *revert_planned(void)
 {
-	char title[DISK_OWNER_SIZE];
-	struct engine_member node;
-	bool local = view_member_by_id(revert.context->view, volume->node, &node);
-	say(title, sizeof title, "%s/%s", volume->storage, from);
-	return workflow_new_child(title, "volume", "rename",
-	                          json_pack("{s:s, s:s, s:s*}", "volume", title, "new", to, "node",
-	                                    local ? node.name : NULL));
+	return &revert;
 }
-
-static bool is_needed(const struct revert *r, const struct disk_list *record,
-                      const struct volume_row *volume)
-{
-	bool needed = strcmp(record->tag, r->record.tag) == 0;
-	for (uint32_t i = 0; i < r->repointed; i++)
-		needed |= strcmp(r->returning.disks[i].to.tag, volume->tag) == 0;
-	return needed;
-}
-
-/* The caller owns the list. */
-static json_t *list_renames(const struct plan_context *context)
-{
-	static struct disk_list record; /* Both are too large for the stack. */
-	static struct operation_plan trial;
-	char name[VOLUME_TITLE_MAX + 1];
-	struct volume_row volume, other;
-	struct step_why ignored;
-	json_t *children = json_array();
-	memset(&trial, 0, offsetof(struct operation_plan, blob));
-	memo_set(trial.memo, MEMO_COMMITTED, "0");
-	bool whole = view_level(context->view) >= HISTORY_LEVEL &&
-	             revert_plan(context, &trial, &ignored) == 0 && revert.whole;
-	revert.why = NULL;
-	for (uint32_t cursor = 0; whole && kept_next_plain(context->view, &cursor, &record);) {
-		for (uint32_t i = 0; record.deleted[0] != '\0' && i < record.count; i++) {
-			if (!kept_volume_find(context->view, &record, i, &volume) ||
-			    !is_needed(&revert, &record, &volume))
-				continue;
-			memcpy(name, record.disks[i].from.volume, sizeof name);
-			if (volume_find(context->view, volume.storage, name, volume.node, &other,
-			                NULL))
-				revert_other_name(&revert, &record.disks[i].from, name);
-			json_t *child = new_rename(&volume, volume.name, name);
-			json_object_set_new(child, "undo", new_rename(&volume, name, volume.name));
-			json_array_append_new(children, child);
-		}
-	}
-	return children;
-}
-
-static bool has_renames(const struct plan_context *context)
-{
-	json_t *children =
-	    arguments_get(context->arguments, "child") == NULL ? list_renames(context) : NULL;
-	size_t count = json_array_size(children);
-	json_decref(children);
-	return count > 0;
-}
-
-static int plan_workflow(const struct plan_context *context, struct operation_plan *out,
-                         struct step_why *why)
-{
-	const char *name = arguments_get(context->arguments, "name");
-	json_t *children = list_renames(context);
-	json_array_append_new(
-	    children, workflow_new_child(name, "vm", "revert",
-	                                 json_pack("{s:s, s:s*, s:s, s:s}", "name", name, "confirm",
-	                                           arguments_get(context->arguments, "confirm"),
-	                                           "to", revert.record.tag, "child", "yes")));
-	memo_set(out->memo, "guest", revert.record.owner);
-	int status = 0;
-	for (size_t i = json_array_size(children); status == 0 && i > 0; i--)
-		status = workflow_try_child(&verbs, context, json_array_get(children, i - 1),
-		                            out->told, why);
-	if (status == 0)
-		status =
-		    workflow_plan_children(context, "the kept volumes", name, children, out, why);
-	json_decref(children);
-	return status;
-}
-
-const struct verb verb_revert_workflow = {.noun = "vm",
-                                          .verb = "revert",
-                                          WORKFLOW_OF(has_renames),
-                                          .plan = plan_workflow,
-                                          .workflow = workflow_allow_child};

@@ -10,6 +10,8 @@
 #include "actions/vm/disk_sharing.h"
 #include "actions/vm/history/revert.h"
 #include "actions/vm/history/snapshot.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_replicas.h"
 
 #define REFUSE(code, ...) (verdict_why(r->why, STEP_FAILED, __VA_ARGS__), (code))
 
@@ -56,7 +58,26 @@ int revert_copy_disk(struct revert *r, struct state_disk *disk, struct disk_loca
 	disk->allocated = copy->allocate;
 	disk->size_bytes = copy->size_bytes;
 	say(at->path, sizeof at->path, "%s", copy->to.path);
-	return 0;
+	return disk_check_replica_pools(r->context->view, copy, r->why);
+}
+
+/* A state volume would bring the present files back at the next start. */
+void revert_blank_firmware(struct revert *r)
+{
+	static struct vm_seen then; /* too large for the stack */
+	const struct engine_view *view = r->context->view;
+	const struct vm_row *row = &r->state.guest.row;
+	struct vm_need need;
+	if (r->firmware_lost || vm_replicas_of(view, row)->has_state)
+		return;
+	vm_described_as_recorded(view, row, &then);
+	for (uint32_t cursor = 0; vm_needs_next(&then.needs, &cursor, &need);) {
+		unsigned kind = need.kind == NEED_TPM;
+		if (!need_is_kept_firmware(&need) || r->record.firmware[kind][0] != '\0')
+			continue;
+		say(r->returning.firmware[kind], DISK_PATH_SIZE, "%s", need.source);
+		r->returning.blank_firmware |= 1U << kind;
+	}
 }
 
 int revert_plan_copies(struct revert *r, struct operation_plan *out)

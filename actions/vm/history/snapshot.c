@@ -114,7 +114,8 @@ bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct
 	const node_id hosts[] = {record->source, record->peer};
 	struct engine_member source;
 	bool dropped = false;
-	for (size_t i = 0; i < 2 && record->peer != 0 && is_reported_by_now(record, now_wall); i++) {
+	for (size_t i = 0; i < 2 && record->peer != 0 && is_reported_by_now(record, now_wall);
+	     i++) {
 		if (reports_all_copies(view, record, hosts[i]) &&
 		    has_lost_copies(view, record, hosts[1 - i]))
 			record->source = record->peer = hosts[i];

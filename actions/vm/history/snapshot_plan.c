@@ -9,7 +9,6 @@
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/open_backups.h"
-#include "actions/storage/storage_reported.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -190,20 +189,6 @@ static int place_copy(struct planner *p, const struct vm_need *need, struct disk
 	return 0;
 }
 
-static int check_pool(const struct planner *p, const struct disk_end *end, node_id node)
-{
-	struct lvm_name name;
-	const struct lvm_volume *pool =
-	    lvm_name_from_path(end->path, &name)
-		? logical_volume_reported(p->context->view, node, name.group, end->pool)
-		: NULL;
-	if (pool == NULL || (pool->data_fill / 100 < POOL_NEARLY_FULL &&
-	                     pool->metadata_fill / 100 < POOL_NEARLY_FULL))
-		return 0;
-	return REFUSE(p->why, -ENOSPC, POOL_FULL_TEXT, end->pool, pool->data_fill / 100,
-	              pool->metadata_fill / 100);
-}
-
 static int refuse_running(const struct planner *p, const char *label, const char *reason)
 {
 	const char *name = p->list.snapshot;
@@ -229,7 +214,7 @@ static int add_disk(struct planner *p, const struct vm_need *need, struct operat
 		status =
 		    disk_refuse_writers(p->context, p->list.source, &p->vm, need->label, p->why);
 	if (status == 0)
-		status = check_pool(p, &disk->to, p->list.source);
+		status = disk_check_pool(view, &disk->to, p->list.source, p->why);
 	if (status != 0)
 		return status;
 	disk_choose_sharing(p->context, &p->vm.needs, need->label, &p->list, &obstacle);
@@ -254,7 +239,7 @@ static int add_disk(struct planner *p, const struct vm_need *need, struct operat
 	}
 	p->list.peer = view_known_as(
 	    view, resource.copies[1 - drbd_side_of(view, &resource, p->list.source)].node);
-	return check_pool(p, &disk->to, p->list.peer);
+	return disk_check_pool(view, &disk->to, p->list.peer, p->why);
 }
 
 static int add_disks(struct planner *p, struct operation_plan *plan)

@@ -69,19 +69,28 @@ void firmware_delete(const struct disk_list *list)
 		file_delete(names.kept);
 }
 
+static void set_aside(const struct names *names)
+{
+	if (path_exists(names->kept))
+		file_delete(names->path);
+	else if (path_exists(names->path))
+		file_rename(names->path, names->kept);
+}
+
 void firmware_recover(const struct disk_list *list)
 {
 	struct names names;
 	for (size_t i = 0; next(list, &i, &names);) {
+		if (list->blank_firmware >> (i - 1) & 1) {
+			set_aside(&names);
+			continue;
+		}
 		if (!path_exists(names.origin) && is_snapshot(list))
 			fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", names.origin);
 		if (!path_exists(names.origin))
 			continue;
 		copy_to_pending(names.origin, &names);
-		if (path_exists(names.kept))
-			file_delete(names.path);
-		else if (path_exists(names.path))
-			file_rename(names.path, names.kept);
+		set_aside(&names);
 		file_rename(names.pending, names.path);
 	}
 }

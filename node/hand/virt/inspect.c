@@ -185,8 +185,10 @@ int inspect_print_missing(void)
 	int code = VIRT_DONE;
 	json_t *missing = json_array(), *answer = json_pack("{s:o}", "missing", missing);
 	while (code == VIRT_DONE && getdelim(&path, &capacity, '\0', stdin) > 1) {
-		if (!inspect_path(path, false, &found) || (found.error != 0 && found.error != ENOENT))
-			code = virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
+		if (!inspect_path(path, false, &found) ||
+		    (found.error != 0 && found.error != ENOENT))
+			code =
+			    virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
 		else if (found.error == ENOENT && S_ISDIR(found.folder.st_mode))
 			json_array_append_new(missing, json_string(path));
 	}

@@ -46,7 +46,8 @@ static const json_t *missing_on(const struct history *h, node_id node)
 static bool has_files(void)
 {
 	char path[DISK_KEPT_PATH_SIZE];
-	return is_snapshot(&record) && !record.remnant && snapshot_next_file(&record, &(uint32_t){0}, path);
+	return is_snapshot(&record) && !record.remnant &&
+	       snapshot_next_file(&record, &(uint32_t){0}, path);
 }
 
 static bool copy_is_lost(const struct history *h, const struct disk_copy *copy)
@@ -58,7 +59,8 @@ static bool copy_is_lost(const struct history *h, const struct disk_copy *copy)
 static bool firmware_is_missing(const struct history *h)
 {
 	char path[DISK_KEPT_PATH_SIZE];
-	for (uint32_t cursor = record.count; is_snapshot(&record) && snapshot_next_file(&record, &cursor, path);) {
+	for (uint32_t cursor = record.count;
+	     is_snapshot(&record) && snapshot_next_file(&record, &cursor, path);) {
 		if (lists_text(missing_on(h, record.source), path) &&
 		    (record.peer == 0 || lists_text(missing_on(h, record.peer), path)))
 			return true;
@@ -79,16 +81,19 @@ static bool other_host_can_use(const struct engine_view *view, const struct gues
 }
 
 /* Returns whether none is lost. */
-static bool list_state_disks(const struct history *h, const struct guest_state *state, json_t *disks)
+static bool list_state_disks(const struct history *h, const struct guest_state *state,
+                             json_t *disks)
 {
 	struct disk_location at;
 	bool complete = true;
-	for (const struct state_disk *disk = state->disks; disk < state->disks + state->count; disk++) {
-		bool lost = !state_locate(h->view, disk, &at) || copy_is_lost(h, snapshot_disk(&record, state, disk->label));
-		const char *contents = lost ? "lost"
-		                       : at.record[0] == '\0'              ? "present"
+	for (const struct state_disk *disk = state->disks; disk < state->disks + state->count;
+	     disk++) {
+		bool lost = !state_locate(h->view, disk, &at) ||
+		            copy_is_lost(h, snapshot_disk(&record, state, disk->label));
+		const char *contents = lost                                 ? "lost"
+		                       : at.record[0] == '\0'               ? "present"
 		                       : strcmp(at.record, record.tag) == 0 ? "kept"
-		                                                           : "later";
+		                                                            : "later";
 		complete &= !lost;
 		if (!(disk->flags & NEED_BACKING))
 			json_array_append_new(disks,
@@ -103,19 +108,18 @@ static void list_record_disks(const struct engine_view *view, json_t *disks)
 	char path[DISK_KEPT_PATH_SIZE];
 	for (uint32_t i = 0; i < record.count; i++) {
 		if (kept_present_path(view, &record, i, path))
-			json_array_append_new(disks,
-			                      json_pack("{s:s, s:s, s:s}", "target", "", "path",
-			                                path, "contents", "kept"));
+			json_array_append_new(disks, json_pack("{s:s, s:s, s:s}", "target", "",
+			                                       "path", path, "contents", "kept"));
 	}
 }
 
 static const char *command_of_record(void)
 {
-	return is_snapshot(&record)          ? "vm snapshot"
-	                      : record.deleted[0] != '\0' ? "vm delete"
-	                      : record.reverts            ? "vm revert"
-	                      : record.keeps_volumes      ? "backup restore"
-	                                                 : "vm migrate";
+	return is_snapshot(&record)        ? "vm snapshot"
+	       : record.deleted[0] != '\0' ? "vm delete"
+	       : record.reverts            ? "vm revert"
+	       : record.keeps_volumes      ? "backup restore"
+	                                   : "vm migrate";
 }
 
 static json_t *state_json(const struct history *h)
@@ -126,20 +130,22 @@ static json_t *state_json(const struct history *h)
 	json_t *disks = json_array();
 	json_int_t age = h->now_wall / SECOND - (json_int_t)record.kept_at_seconds;
 	bool firmware_dropped = snapshot_drop_lost(view, h->now_wall, &record);
-	bool firmware_missing = firmware_is_missing(h), has_state = state_of_record(view, &record, &state);
+	bool firmware_missing = firmware_is_missing(h),
+	     has_state = state_of_record(view, &record, &state);
 	bool complete = has_state && list_state_disks(h, &state, disks) && !firmware_missing;
 	if (!has_state)
 		list_record_disks(view, disks);
 	bool out_of_reach = !view_member_by_id(view, record.source, &host) &&
 	                    (!has_state || !other_host_can_use(view, &state));
-	bool has_peer = record.peer != record.source && view_member_by_id(view, record.peer, &host) &&
+	bool has_peer = record.peer != record.source &&
+	                view_member_by_id(view, record.peer, &host) &&
 	                (!has_state || snapshot_is_on(view, &record, &state, host.id));
 	json_t *row = json_pack("{s:o, s:s, s:b, s:b, s:I, s:o, s:s*, s:s*}", "id",
-	                 json_sprintf("%llu", (unsigned long long)kept_operation(&record)), "command",
-	                 command_of_record(), "whole", complete && !out_of_reach, "out_of_reach",
-	                 out_of_reach, "age_ms", age > 0 ? age * 1000 : 0, "disks", disks, "job",
-	                 record.job[0] != '\0' ? record.job : NULL, "peer",
-	                 has_peer ? host.name : NULL);
+	                        json_sprintf("%llu", (unsigned long long)kept_operation(&record)),
+	                        "command", command_of_record(), "whole", complete && !out_of_reach,
+	                        "out_of_reach", out_of_reach, "age_ms", age > 0 ? age * 1000 : 0,
+	                        "disks", disks, "job", record.job[0] != '\0' ? record.job : NULL,
+	                        "peer", has_peer ? host.name : NULL);
 	json_object_update_new(row, kept_record_json(view, &record, h->now_wall));
 	if (firmware_dropped || firmware_missing)
 		json_object_set_new(row, "firmware_lost", json_true());
@@ -183,7 +189,8 @@ static void answer(struct client *client, const json_t *answers)
 	}
 	for (record.tag[0] = '\0'; kept_next_in_order(h.view, NULL, &record);) {
 		if (strcmp(record.owner, h.owner) != 0 &&
-		    strcmp(kept_deleted_name(&record), json_text(client->args, "name")) == 0 && !lists_text(namesakes, record.owner))
+		    strcmp(kept_deleted_name(&record), json_text(client->args, "name")) == 0 &&
+		    !lists_text(namesakes, record.owner))
 			json_array_append_new(namesakes, json_string(record.owner));
 	}
 	client_done(client,

@@ -21,7 +21,7 @@ static const char *owner_name(const struct engine_view *view, const struct disk_
 }
 
 json_t *kept_record_json(const struct engine_view *view, const struct disk_list *kept,
-                           instant now_wall)
+                         instant now_wall)
 {
 	struct engine_member node;
 	bool expires =

@@ -255,8 +255,10 @@ static void each_half_of_a_classic_stack_keeps_its_own_machines(void **state)
 static void report_stack_group(void)
 {
 	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
-	static struct lvm_head head = {
-	    .state = INVENTORY_SEEN, .page_count = 1, .group_count = 1, .groups = {{.name = "vg1"}}};
+	static struct lvm_head head = {.state = INVENTORY_SEEN,
+	                               .page_count = 1,
+	                               .group_count = 1,
+	                               .groups = {{.name = "vg1"}}};
 	struct arena arena = {scratch, sizeof scratch, 0};
 	uint8_t value[1024];
 	memset(&head.groups[0].uuid, 'a', LVM_UUID_SIZE);

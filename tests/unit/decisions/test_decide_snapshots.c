@@ -1,8 +1,10 @@
 /* Which snapshot a name means, which hosts have it, and when none is taken. */
+#include <errno.h>
 #include <stdlib.h>
 
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
+#include "actions/vm/disk_sharing.h"
 #include "actions/vm/history/snapshot.h"
 #include "tests/unit/decisions/fixtures/volume_group.h"
 
@@ -88,9 +90,11 @@ static void a_volume_is_lost_only_if_no_host_may_have_it(void **state)
 		list = (struct disk_list){.source = A, .peer = is("on-peer") ? B : 0, .count = 1};
 		list.disks[0] = (struct disk_copy){
 		    .from.kind = is("on-peer") ? DISK_DEVICE : DISK_LVM, .shares = true};
-		say(list.disks[0].to.path, DISK_PATH_SIZE, "/dev/vg/%s", is("there") ? "data" : "copy");
-		assert_only_in("lost", snapshot_volume_is_lost(view, is("just-taken") ? 0 : 3600 * SECOND,
-		                                               &list, &list.disks[0]));
+		say(list.disks[0].to.path, DISK_PATH_SIZE, "/dev/vg/%s",
+		    is("there") ? "data" : "copy");
+		assert_only_in("lost",
+		               snapshot_volume_is_lost(view, is("just-taken") ? 0 : 3600 * SECOND,
+		                                       &list, &list.disks[0]));
 	}
 }
 
@@ -103,6 +107,27 @@ static void a_pool_is_missing_only_in_a_complete_report(void **state)
 		begin_group(false);
 		assert_int_equal(storage_reported(view, A, &thin).state,
 		                 is("complete") ? STORAGE_MISSING : STORAGE_UNSEEN);
+	}
+}
+
+static void a_nearly_full_pool_refuses_what_would_fill_it(void **state)
+{
+	const struct disk_end copy = {DISK_LVM, .path = "/dev/vg/copy", .pool = "data"};
+	FOR_VARIANTS("right data-full metadata-full peer-full peer-away")
+	{
+		struct storage_row below = storage_of_group("vg", "data");
+		begin_group(false);
+		report_group(B, 'b', true);
+		say(below.name, sizeof below.name, "fast");
+		store_storage(below);
+		mirror(web, DRBD_PER_DISK);
+		if (is("peer-away"))
+			silence(B, false);
+		const struct disk_copy clone = {.to.storage = "mirror", .shares = true};
+		assert_only_in("data-full metadata-full",
+		               disk_check_pool(view, &copy, A, &why) == -ENOSPC);
+		assert_only_in("metadata-full peer-full",
+		               disk_check_replica_pools(view, &clone, &why) == -ENOSPC);
 	}
 }
 
@@ -206,6 +231,7 @@ int main(void)
 	    cmocka_unit_test(a_host_has_lost_its_copy_only_by_a_later_report),
 	    cmocka_unit_test(a_volume_is_lost_only_if_no_host_may_have_it),
 	    cmocka_unit_test(a_pool_is_missing_only_in_a_complete_report),
+	    cmocka_unit_test(a_nearly_full_pool_refuses_what_would_fill_it),
 	    cmocka_unit_test(firmware_is_given_up_only_when_its_host_is),
 	    cmocka_unit_test(disks_on_two_drbd_storages_are_refused),
 	};

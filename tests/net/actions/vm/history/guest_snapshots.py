@@ -54,6 +54,7 @@ def whole_state(clusters: list[Any]) -> None:
     s = add_xfs(site(clusters))
     run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@xfs", "--disk", "1M@local", "--node", "n1",
         "--firmware", "uefi", "--tpm")
+    run(s, "vm", "snapshot", "web", "new")
     run(s, "vm", "start", "web")
     refused(s, "vm", "snapshot", "web", "good", says="essaim backup run web --label good")
     run(s, "vm", "stop", "web")
@@ -66,6 +67,11 @@ def whole_state(clusters: list[Any]) -> None:
     refused(s, "vm", "confirm", "web", says="no old disks", dry_run=False)
     refused(s, "volume", "confirm", snapshots(s)["good"]["id"], says="vm remove-snapshot", dry_run=False)
     refused(s, "vm", "migrate", "web", "--to", "n2", says="--leave-snapshots")
+    revert(s, "new")
+    expect(not any(file.exists() for file in files), "before its first boot, it had no firmware state")
+    run(s, "vm", "revert", "web", "--confirm", "web")
+    expect(all(file.read_bytes() == data for file, data in files.items()), "that revert has kept it")
+    run(s, "vm", "remove-snapshot", "web", "new")
     for changes in ([("vm", "set", "web", "--memory", "80M"), ("volume", "extend", "xfs/web", "+1M")],
                     [("vm", "migrate", "web", "--to", "n2", "--leave-snapshots"), ("vm", "confirm", "web")],
                     [("vm", "delete", "web", "--confirm", "web"), ("volume", "confirm", "web")]):
