@@ -112,8 +112,7 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
 	COPY_TEXT(from->volume, volume.name);
 	COPY_TEXT(from->tag, volume.tag);
 	disk->id = disk_id_of(&volume);
-	if (storage_has(&storage, CAPABILITY_LOGICAL))
-		from->kind = DISK_LVM;
+	from->kind = storage_driver(&storage)->disk_kind;
 	if (logical == NULL) /* A new volume is not reported yet. */
 		COPY_TEXT(from->pool, storage.pool);
 	disk->allocate = from->kind == DISK_FILE && !from->qcow2 && !volume.sparse;

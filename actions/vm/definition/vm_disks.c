@@ -138,7 +138,7 @@ enum disk_use disk_use_by(const struct vm_seen *vm, const char *path, const char
 	struct vm_need need;
 	*out_reason = vm->needs.state == NEEDS_PARTIAL ? VM_PARTIAL_REASON : NULL;
 	for (uint32_t cursor = 0; next_need(vm, &cursor, &need);) {
-		if (vm_need_has_path(&need) && same_disk(need.source, path))
+		if ((vm_need_has_path(&need) || vm_need_is_disk(&need)) && same_disk(need.source, path))
 			return DISK_USED;
 		if (need.kind == NEED_UNKNOWN)
 			*out_reason = need.source;

@@ -31,7 +31,7 @@ const char *disk_in_common(const struct engine_view *view, const struct vm_seen 
 #define VM_PARTIAL_REASON "a file system does not answer, or its paths are too many or too long"
 
 enum disk_use { DISK_UNUSED, DISK_USE_UNKNOWN, DISK_USED };
-/* Does the machine need that file or device, now or later? If that is unknown, *out_reason says why. */
+/* Does the machine need that file, device or network disk, now or later? If that is unknown, *out_reason says why. */
 enum disk_use disk_use_by(const struct vm_seen *vm, const char *path, const char **out_reason);
 /* The reason against removing or renaming it. */
 void disk_use_say(enum disk_use use, const char *machine, const char *node, const char *reason, struct step_why *why);

@@ -12,6 +12,8 @@
 
 #include "actions/storage/drivers/driver.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "proto/text/text.h"
 
 #define FOR_TYPES(row)                                                                             \
 	for (struct storage_row row = first; (row).type < STORAGE_TYPES;                           \
@@ -97,12 +99,29 @@ static void a_volume_leads_to_its_source_and_back(void **state)
 	}
 }
 
+static void a_source_that_is_no_path_is_locked_and_found_in_use(void **state)
+{
+	static struct vm_seen vm;
+	struct lock_list of_guest = {0}, of_volume = {0};
+	const char *reason;
+	vm_needs_written(
+	    text_bytes(
+		"<domain><devices><disk type='network'><source protocol='rbd' name='vms/web'/>"
+		"<target dev='vda'/></disk></devices></domain>"),
+	    &vm.needs);
+	assert_int_equal(disk_use_by(&vm, "rbd:vms/web", &reason), DISK_USED);
+	assert_int_equal(disk_use_by(&vm, "rbd:vms/web-2", &reason), DISK_UNUSED);
+	assert_true(disks_lock(NULL, &vm, 1, &of_guest) && disk_lock("rbd:vms/web", 0, &of_volume));
+	assert_memory_equal(&of_guest, &of_volume, sizeof of_guest);
+}
+
 int main(int count, char **words)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_manual_has_the_table_of_the_drivers),
 	    cmocka_unit_test(a_driver_has_what_its_capabilities_need),
 	    cmocka_unit_test(a_volume_leads_to_its_source_and_back),
+	    cmocka_unit_test(a_source_that_is_no_path_is_locked_and_found_in_use),
 	};
 	FILE *in = count > 1 ? fopen(words[1], "re") : NULL;
 	if (in == NULL)
