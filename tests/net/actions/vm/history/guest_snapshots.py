@@ -176,6 +176,8 @@ def deadline(clusters: list[Any]) -> None:
         s.c[1].start()
     expect("it was interrupted" in s.c.essaim(3, "audit")[-1]["text"], "it is not taken again at a later instant")
     s.h.become(3, "web", {"n1": "running"})
+    wait_for(lambda: s.c.essaim(3, "vm", "snapshot", "web", "--dry-run", check=False).returncode == 0,
+             "the restarted daemon has examined its storages")
     run(s, "vm", "pause", "web")
     run(s, "vm", "snapshot", "web")
     expect(s.h[1].virsh("domstate", "web").stdout.strip() == "paused", "a user's pause stays")
