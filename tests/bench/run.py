@@ -41,6 +41,7 @@ from container_times import container_template, containers  # noqa: E402
 from machine_failover import machine_failover  # noqa: E402
 from migration_drbd import migration_drbd  # noqa: E402
 from migration_pause import migration  # noqa: E402
+from snapshot_lab import snapshot_lab  # noqa: E402
 from snapshot_times import snapshot  # noqa: E402
 from takeover import takeover, takeover_loss  # noqa: E402
 from web_interface import web_interface  # noqa: E402
@@ -291,7 +292,7 @@ WORD_ONLY["backup_job"] = backup_job
 WORD_ONLY["backup"] = backup  # It writes 13 GiB.
 WORD_ONLY["backup_changes"] = backup_changes
 WORD_ONLY["backup_thin"] = backup_thin
-WORD_ONLY["snapshot"] = snapshot
+WORD_ONLY |= {"snapshot": snapshot, "snapshot_lab": snapshot_lab}
 WORD_ONLY["idle_traffic"] = idle_traffic
 WORD_ONLY["peers_idle"] = lambda: compare_idle(pick(3, 60))
 

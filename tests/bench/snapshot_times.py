@@ -27,6 +27,23 @@ def milliseconds(work: Callable[..., Any], *arguments: Any) -> float:
     return 1000 * (time.monotonic() - start)
 
 
+def report_pause(bench: str, storage: str, command: str, ours: list[Any], own: list[Any]) -> None:
+    figure(bench, 2, storage, "ms of pause", ours, None, 1)
+    figure(bench, 2, storage, f"ms of {command}", own, None, 1)
+    figure(bench, 2, storage, "ms of pause beyond that", [a - b for a, b in zip(ours, own)], 100, 1)
+
+
+def report_times(bench: str, storage: str, trials: int, time_of: Callable[[str], float], prefix: str = "") -> None:
+    """The guests have the names of SIZES_MIB, after the prefix."""
+    for words in ("snapshot {0} s{1}", "revert {0} --to s{1} --confirm {0}", "clone {0} {0}{1}"):
+        small, large = zip(*([time_of(words.format(prefix + name, trial)) for name in SIZES_MIB]
+                             for trial in range(trials)))
+        verb = words.split()[0]
+        figure(bench, 2, storage, f"ms of a {verb} of 100 MiB", small, None, 0)
+        figure(bench, 2, storage, f"{verb} of 1 GiB relative to that",
+               [statistics.median(large) / statistics.median(small)], 1.5, 2)
+
+
 def measure_pause(s: Site) -> None:
     s.create(XFS, ballast_mib=SIZES_MIB["small"], hertz=HERTZ)
     disk, ours, plain = s.file(1, s.path), [], []
@@ -34,9 +51,7 @@ def measure_pause(s: Site) -> None:
         ours.append(pause_ms(lambda: counter.read(disk), lambda: run(s, "vm", "snapshot", "web")))
         plain.append(milliseconds(subprocess.check_call, ["cp", "--reflink=always", disk, f"{disk}.{trial}"]))
     run(s, "vm", "stop", "web")
-    figure("snapshot", 3, "xfs", "ms of pause", ours, None, 1)
-    figure("snapshot", 3, "xfs", "ms of cp --reflink", plain, None, 1)
-    figure("snapshot", 3, "xfs", "ms of pause beyond that", [a - b for a, b in zip(ours, plain)], 100, 1)
+    report_pause("snapshot", "xfs", "cp --reflink", ours, plain)
 
 
 def measure_times(s: Site) -> None:
@@ -45,13 +60,7 @@ def measure_times(s: Site) -> None:
         with s.file(1, f"{XFS}/{name}.raw").open("r+b") as disk:
             disk.writelines([os.urandom(MIB)] * mib)
             os.fsync(disk)
-    for words in ("snapshot {0} s{1}", "revert {0} --to s{1} --confirm {0}", "clone {0} {0}{1}"):
-        small, large = zip(*([milliseconds(run, s, "vm", *words.format(name, trial).split()) for name in SIZES_MIB]
-                             for trial in range(TRIALS)))
-        verb = words.split()[0]
-        figure("snapshot", 3, "xfs", f"ms of a {verb} of 100 MiB", small, None, 0)
-        figure("snapshot", 3, "xfs", f"{verb} of 1 GiB relative to that",
-               [statistics.median(large) / statistics.median(small)], 1.5, 2)
+    report_times("snapshot", "xfs", TRIALS, lambda words: milliseconds(run, s, "vm", *words.split()))
 
 
 def snapshot() -> None:
