@@ -54,12 +54,12 @@ static bool asks_for_fast(const struct arguments *arguments)
 	return failover != NULL && strcmp(failover, "fast") == 0;
 }
 
-/* What was given, into the row. 0, or -EINVAL. */
-static int take_settings(const struct arguments *arguments, struct vm_row *row, struct step_why *why)
+/* What was given, into the row. 0, or -EINVAL. `template` is passed apart, because in `ct create` that key is an archive. */
+static int take_settings(const struct arguments *arguments, const char *template, struct vm_row *row, struct step_why *why)
 {
 	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
 	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
-	const char *failover = arguments_get(arguments, "failover"), *template = arguments_get(arguments, "template");
+	const char *failover = arguments_get(arguments, "failover");
 	if (ha == NULL && asks_for_fast(arguments))
 		ha = "restart";
 	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && failover == NULL && template == NULL && !is_redefined(arguments) && !placement_is_given(arguments))
@@ -114,7 +114,7 @@ int vm_settings_check_new(const struct plan_context *context, const struct vm_de
 	if (!has_record_options(context->arguments))
 		return 0;
 	memcpy(row.name, definition->vm.name, sizeof row.name);
-	if (take_settings(context->arguments, &row, why) < 0 || placement_take(context->view, context->arguments, &row, why) < 0)
+	if (take_settings(context->arguments, NULL, &row, why) < 0 || placement_take(context->view, context->arguments, &row, why) < 0)
 		return -EINVAL;
 	if (!placement_allows(context->view, &row, node)) {
 		verdict_why(why, STEP_FAILED, "--nodes does not include its host: choose one of them with --node");
@@ -127,7 +127,7 @@ int vm_settings_check_new(const struct plan_context *context, const struct vm_de
 void vm_settings_take_new(const struct step_context *context, struct vm_row *row, struct step_why *why)
 {
 	const struct arguments *arguments = &context->operation->arguments;
-	if (has_record_options(arguments) && take_settings(arguments, row, why) == 0 && placement_take(context->view, arguments, row, why) < 0)
+	if (has_record_options(arguments) && take_settings(arguments, NULL, row, why) == 0 && placement_take(context->view, arguments, row, why) < 0)
 		row->placement.node_count = 0;
 }
 
@@ -225,7 +225,7 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 	if (r < 0)
 		return r;
 	wanted = *place.row;
-	r = take_settings(context->arguments, &wanted, why);
+	r = take_settings(context->arguments, arguments_get(context->arguments, "template"), &wanted, why);
 	if (r == 0)
 		r = placement_take(context->view, context->arguments, &wanted, why);
 	if (r == 0 && wanted.restart && !place.row->restart && view_level(context->view) < VM_HA_LEVEL) {
@@ -337,7 +337,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 	if (state != OPERATION_DONE)
 		return true;
 	struct vm_row *row = vm_row_now(context, &version, why);
-	if (row == NULL || take_settings(&context->operation->arguments, row, why) < 0 ||
+	if (row == NULL || take_settings(&context->operation->arguments, step_argument(context, "template"), row, why) < 0 ||
 	    placement_take(context->view, &context->operation->arguments, row, why) < 0 ||
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
