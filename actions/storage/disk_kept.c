@@ -5,6 +5,7 @@
 
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
+#include "proto/records/vm.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
@@ -220,6 +221,30 @@ const char *kept_deleted_name(const struct disk_list *kept)
 	return kept->deleted[0] != '\0' ? kept->deleted : kept->deleted_since;
 }
 
+static bool owner_has_another_name(const struct engine_view *view, const struct disk_list *kept,
+                                   const char *name)
+{
+	static _Alignas(16) uint8_t memory[VM_ROW_ARENA]; /* Both are too large for the stack. */
+	static struct vm_row guest;
+	struct registry_row row;
+	struct vm_uuid owner;
+	if (!vm_uuid_parse(kept->owner, &owner))
+		return false;
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_MACHINE, &cursor, &row);) {
+		struct arena arena = {memory, sizeof memory, 0};
+		if (vm_row_decode(row.bytes, &arena, &guest) && vm_uuid_equal(&guest.uuid, &owner))
+			return strcmp(guest.name, name) != 0;
+	}
+	return false;
+}
+
+bool kept_was_deleted_as(const struct engine_view *view, const struct disk_list *kept,
+                         const char *name)
+{
+	return name[0] != '\0' && strcmp(name, kept_deleted_name(kept)) == 0 &&
+	       !owner_has_another_name(view, kept, name);
+}
+
 void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1])
 {
 	say(out, VOLUME_TAG_MAX + 1, "essaim-%llu-", (unsigned long long)number_in(title));
@@ -232,22 +257,23 @@ bool kept_is_of_operation(const struct disk_list *kept, const char *title)
 	       (decimal_parse(title, UINT64_MAX, &number) && number == kept_operation(kept));
 }
 
-bool kept_is_meant(const struct disk_list *kept, const char *title)
+bool kept_is_meant(const struct engine_view *view, const struct disk_list *kept, const char *title)
 {
 	char source[DISK_OWNER_SIZE];
 	const struct disk_end *first = &kept->disks[0].from;
 	if (is_snapshot(kept))
 		return false;
 	say(source, sizeof source, "%s/%s", first->storage, first->volume);
-	return strcmp(title, kept->owner) == 0 ||
-	       (title[0] != '\0' && strcmp(title, kept_deleted_name(kept)) == 0) ||
+	return strcmp(title, kept->owner) == 0 || kept_was_deleted_as(view, kept, title) ||
 	       kept_is_of_operation(kept, title) ||
 	       (kept->count == 1 && first->volume[0] != '\0' && strcmp(title, source) == 0);
 }
 
-bool kept_is_confirmed(const struct disk_list *kept, const char *title)
+bool kept_is_confirmed(const struct engine_view *view, const struct disk_list *kept,
+                       const char *title)
 {
-	return kept_is_meant(kept, title) && (!kept->reverts || kept_is_of_operation(kept, title));
+	return kept_is_meant(view, kept, title) &&
+	       (!kept->reverts || kept_is_of_operation(kept, title));
 }
 
 bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,

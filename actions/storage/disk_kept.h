@@ -53,12 +53,16 @@ bool kept_change(struct verb_changes *changes, const struct disk_list *kept, boo
 uint64_t kept_operation(const struct disk_list *kept);
 /* The name of its machine if that is deleted, and otherwise "". */
 const char *kept_deleted_name(const struct disk_list *kept);
+/* Whether that is this name. It does not count once the guest is back and has another. */
+bool kept_was_deleted_as(const struct engine_view *view, const struct disk_list *kept,
+                         const char *name);
 /* Is `title` its operation's number or tag? */
 bool kept_is_of_operation(const struct disk_list *kept, const char *title);
 /* Does `volume confirm TITLE` mean this record? */
-bool kept_is_meant(const struct disk_list *kept, const char *title);
+bool kept_is_meant(const struct engine_view *view, const struct disk_list *kept, const char *title);
 /* Does it also delete it? What a revert has kept goes only by its number. */
-bool kept_is_confirmed(const struct disk_list *kept, const char *title);
+bool kept_is_confirmed(const struct engine_view *view, const struct disk_list *kept,
+                       const char *title);
 /* Where that disk is now. False: it is no longer part of the record. */
 bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
                        char out[DISK_KEPT_PATH_SIZE]);

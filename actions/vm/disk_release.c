@@ -52,7 +52,7 @@ static bool is_deleted_too(const struct host_check *s, const struct disk_list *r
 {
 	char fate[16];
 	const char *title = arguments_get(s->context->arguments, "confirms");
-	return (title != NULL && kept_is_confirmed(record, title)) ||
+	return (title != NULL && kept_is_confirmed(s->context->view, record, title)) ||
 	       (s->release->record != NULL && strcmp(s->release->record, record->tag) == 0) ||
 	       (s->context->confirmed != NULL &&
 	        memo_get(s->context->confirmed, record->tag, fate, sizeof fate));

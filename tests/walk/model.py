@@ -83,6 +83,7 @@ class State:
     undoable: bool = False  # A revert with --to has kept it.
     successors: set[str] = field(default_factory=set)  # the disks that the guest got instead
     snapshot: str = ""  # its name
+    of_deletion: bool = False  # It keeps the name under which its guest was deleted then.
 
 
 @dataclass

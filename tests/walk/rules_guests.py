@@ -121,8 +121,11 @@ def delete(model: Model, event: Event) -> None:
         raise Fault(1, "a running guest was deleted", guest.name, guest.key)
     disks = own_disks(model, guest)
     keep(model, event, guest, disks, {key for key in disks if may_be_needed(model, guest, key)})
-    for key in model.history(guest.key):
-        model.states[key].titles.add(guest.name)
+    for state in map(model.states.__getitem__, model.history(guest.key)):
+        state.titles.add(guest.name)
+        state.of_deletion |= state.cause == "vm delete"
+        if state.guest and not state.of_deletion:
+            state.guest = replace(state.guest, name=guest.name)
     del model.guests[guest.key]
 
 

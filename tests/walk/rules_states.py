@@ -16,6 +16,12 @@ def release(model: Model, state: State, fate: str) -> None:
         set_fates(disk, *disk.fates, fate, *[PLAIN] * bool(needed))
 
 
+def has_title(model: Model, state: State, title: str) -> bool:
+    """A guest that is back has only its present name."""
+    owner = model.guests.get(state.owner)
+    return title in state.titles and (not owner or "/" in title or title in (owner.name, owner.uuid))
+
+
 def meant(model: Model, event: Event) -> dict[str, State]:
     """What a revert has kept goes only by its number. Advice is about the guest for which it was printed."""
     title = event.arguments[0]
@@ -24,8 +30,8 @@ def meant(model: Model, event: Event) -> dict[str, State]:
         return exact
     guest = model.find_guest(title) if event.name == "vm confirm" else None
     return {key: state for key, state in states.items()
-            if (state.owner == guest.key if guest else title in state.titles) and state.cause != "vm revert"
-            and (not event.advised_for or state.owner in event.advised_for)}
+            if (state.owner == guest.key if guest else has_title(model, state, title))
+            and state.cause != "vm revert" and (not event.advised_for or state.owner in event.advised_for)}
 
 
 @rule("vm confirm", "volume confirm")

@@ -34,7 +34,7 @@ static struct plan_context with_confirmed(const struct plan_context *context)
 	const char *title = title_of(context);
 	confirmed[0] = '\0';
 	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
-		if (kept_is_confirmed(&kept, title))
+		if (kept_is_confirmed(context->view, &kept, title))
 			memo_set(confirmed, kept.tag, "due");
 	}
 	result.confirmed = confirmed;
@@ -57,7 +57,8 @@ static json_t *volume_removals(const struct plan_context *context, bool deleted)
 	struct engine_member node;
 	json_t *children = json_array();
 	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
-		if (!kept_is_confirmed(&kept, meant) || (kept.deleted[0] != '\0') != deleted)
+		if (!kept_is_confirmed(context->view, &kept, meant) ||
+		    (kept.deleted[0] != '\0') != deleted)
 			continue;
 		for (uint32_t i = 0; i < kept.count; i++) {
 			if (!kept_volume_find(context->view, &kept, i, &volume) ||
@@ -104,7 +105,7 @@ static int try_removals(const struct plan_context *context, const json_t *remova
 static void note_guest(const struct engine_view *view, const char *title, char *memo)
 {
 	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
-		if (kept_is_confirmed(&kept, title))
+		if (kept_is_confirmed(view, &kept, title))
 			memo_set(memo, "guest", kept.owner);
 	}
 }

@@ -45,6 +45,7 @@ struct revert {
 	bool has_state, whole;
 	bool firmware_lost;    /* with the host of a snapshot */
 	struct vm_place place; /* without a row if the guest was deleted */
+	struct vm_row deleted; /* then the state's row, under the guest's last name */
 	struct vm_seen present;
 	struct disk_list leaving, returning, copies;
 	uint32_t repointed;

@@ -182,8 +182,10 @@ static int place_present(struct revert *r)
 
 static int place_deleted(struct revert *r)
 {
-	const struct vm_row *row = &r->state.guest.row;
+	struct vm_row *row = &r->deleted;
 	struct engine_member host;
+	*row = r->state.guest.row;
+	state_guest_name(r->context->view, &r->record, row->name);
 	if (vm_find(r->context->view, row->name, &guest, NULL))
 		return REFUSE(-EEXIST,
 		              "another machine is called '%s' now: essaim vm rename %s NEW",
@@ -371,7 +373,9 @@ static void describe_plan(const struct revert *r, const char *name, struct opera
 	if (is_snapshot(&r->record))
 		say(title, sizeof title, "snapshot '%s'", r->record.snapshot);
 	if (r->place.row == NULL)
-		say(out->told, sizeof out->told, "bring back '%s' on %s in the %s, which is %s old",
+		say(out->told, sizeof out->told,
+		    "bring back '%s' on %s in the %s, which is %s old, with the settings of that "
+		    "time",
 		    name, host, title, age);
 	else if (r->whole)
 		say(out->told, sizeof out->told,
@@ -403,7 +407,7 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 		status = choose_place(r);
 	if (status != 0)
 		return status;
-	const struct vm_row *row = r->place.row != NULL ? r->place.row : &r->state.guest.row;
+	const struct vm_row *row = r->place.row != NULL ? r->place.row : &r->deleted;
 	r->locks = &out->locks;
 	begin_lists(r);
 	status = vm_plan(&r->place, row->name, &row->uuid, out, why);

@@ -17,8 +17,8 @@ bool state_guest_name(const struct engine_view *view, const struct disk_list *re
 	struct vm_uuid uuid;
 	if (!vm_uuid_parse(record->owner, &uuid))
 		return false;
-	bool has_row =
-	    vm_find_by_uuid(view, &uuid, &state.guest) || state_of_record(view, record, &state);
+	bool has_row = vm_find_by_uuid(view, &uuid, &state.guest) ||
+	               (record->deleted_since[0] == '\0' && state_of_record(view, record, &state));
 	say(out, VM_NAME_MAX + 1, "%s",
 	    has_row                                ? state.guest.row.name
 	    : kept_deleted_name(record)[0] != '\0' ? kept_deleted_name(record)
@@ -32,7 +32,7 @@ static bool is_of(const struct engine_view *view, const struct disk_list *record
 	struct vm_uuid given, owner;
 	return vm_uuid_parse(record->owner, &owner) &&
 	       ((vm_uuid_parse(name, &given) && vm_uuid_equal(&given, &owner)) ||
-	        (name[0] != '\0' && strcmp(name, kept_deleted_name(record)) == 0) ||
+	        kept_was_deleted_as(view, record, name) ||
 	        (state_guest_name(view, record, its_name) && strcmp(name, its_name) == 0));
 }
 
@@ -94,7 +94,7 @@ static bool names_several(const struct engine_view *view, const char *title, str
 	verdict_why(why, STEP_FAILED, "several %s were called '%.170s'",
 	            strchr(title, '/') != NULL ? "volumes" : "deleted machines", title);
 	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
-		if (!kept_is_meant(&kept, title))
+		if (!kept_is_meant(view, &kept, title))
 			continue;
 		bool of_guest = vm_uuid_parse(kept.owner, &uuid);
 		uint64_t id = 1 + (of_guest ? disk_id_from(kept.owner) : kept.disks[0].id);
@@ -118,7 +118,7 @@ bool kept_title_is_ambiguous(const struct engine_view *view, const char *title,
 	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
 		if (is_snapshot(&kept))
 			continue;
-		if (strcmp(title, kept_deleted_name(&kept)) == 0)
+		if (kept_was_deleted_as(view, &kept, title))
 			say(of_machine, sizeof of_machine, "%s", kept.owner);
 		else if (kept_is_of_operation(&kept, title))
 			say(of_operation, sizeof of_operation, "%s", kept.tag);

@@ -324,9 +324,9 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	}
 	/* A state needs only disks that it or a later one owns. */
 	for (kept.tag[0] = '\0'; kept_next_in_order(context->view, NULL, &kept);) {
-		if (!kept_is_meant(&kept, title))
+		if (!kept_is_meant(context->view, &kept, title))
 			continue;
-		if (!kept_is_confirmed(&kept, title)) {
+		if (!kept_is_confirmed(context->view, &kept, title)) {
 			newer = kept_operation(&kept);
 			continue;
 		}

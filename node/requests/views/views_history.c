@@ -189,7 +189,7 @@ static void answer(struct client *client, const json_t *answers)
 	}
 	for (record.tag[0] = '\0'; kept_next_in_order(h.view, NULL, &record);) {
 		if (strcmp(record.owner, h.owner) != 0 &&
-		    strcmp(kept_deleted_name(&record), json_text(client->args, "name")) == 0 &&
+		    kept_was_deleted_as(h.view, &record, json_text(client->args, "name")) &&
 		    !lists_text(namesakes, record.owner))
 			json_array_append_new(namesakes, json_string(record.owner));
 	}

@@ -396,7 +396,7 @@ static void a_state_is_found_by_the_names_of_its_guest(void **state)
 	static const struct {
 		const char *name, *to, *refusal;
 	} cases[] = {
-	    {WEB_UUID, "7", NULL},         {"former", "7", NULL},
+	    {WEB_UUID, "7", NULL},         {"former", "7", "essaim vm list"},
 	    {"db", "7", "essaim vm list"}, {"db", NULL, "essaim vm list"},
 	    {"", "6", "essaim vm list"},   {"old", "8", "essaim vm list"},
 	};
@@ -429,9 +429,37 @@ static void the_state_of_a_deletion_is_the_default_only_after_a_revert(void **st
 	}
 }
 
+static void a_deleted_guest_returns_under_its_last_name(void **state)
+{
+	begin_migrated(B, DISK("/vms/new"));
+	delete_web();
+	say(list.deleted_since, sizeof list.deleted_since, "www");
+	update_record();
+	report(B);
+	guest(C, machine("web", C), VM_OFF);
+	give("name", "www");
+	give("confirm", "www");
+	give("to", "7");
+	assert_true(is_accepted("vm", "revert") && strstr(plan.told, "bring back 'www'") != NULL);
+}
+
+static void the_name_at_a_deletion_does_not_confirm_the_states_of_a_renamed_guest(void **state)
+{
+	FOR_VARIANTS("deleted back renamed")
+	{
+		const char *name = is("renamed") ? "former" : "web";
+		begin_migrated(B, DISK("/vms/new"));
+		if (is("deleted"))
+			delete_web();
+		say(list.deleted_since, sizeof list.deleted_since, "%s", name);
+		assert_only_in("deleted back", kept_is_confirmed(view, &list, name));
+	}
+}
+
 static void a_former_name_of_two_guests_is_refused(void **state)
 {
 	begin_migrated(B, DISK("/vms/new"));
+	delete_web();
 	say(list.deleted_since, sizeof list.deleted_since, "old");
 	update_record();
 	keep_disk("essaim-6-0", ONE_UUID);
@@ -698,6 +726,8 @@ int main(void)
 	    cmocka_unit_test(a_running_guest_is_refused_with_the_command_that_stops_it),
 	    cmocka_unit_test(a_state_is_found_by_the_names_of_its_guest),
 	    cmocka_unit_test(the_state_of_a_deletion_is_the_default_only_after_a_revert),
+	    cmocka_unit_test(a_deleted_guest_returns_under_its_last_name),
+	    cmocka_unit_test(the_name_at_a_deletion_does_not_confirm_the_states_of_a_renamed_guest),
 	    cmocka_unit_test(a_former_name_of_two_guests_is_refused),
 	    cmocka_unit_test(a_shared_state_goes_to_any_host_that_answers),
 	    cmocka_unit_test(the_disks_of_a_dead_host_are_left_alone),
