@@ -417,3 +417,21 @@ bool disks_rows(const struct step_context *context, struct verb_changes *out, st
 		            "the disks were copied, but could not be recorded: essaim volume list");
 	return done;
 }
+
+void disks_note_absent(CONTEXT, const struct command_result *result)
+{
+	if (result->out.size > 0)
+		memo_set(context->memo, "absent", (const char *)result->out.data);
+}
+
+/* A file that was moved away on purpose looks like one on a local storage that is not mounted. */
+void disks_report_absent(CONTEXT, struct step_why *why)
+{
+	char path[DISK_KEPT_PATH_SIZE], text[DISK_KEPT_PATH_SIZE + 128];
+	if (!memo_get(context->memo, "absent", path, sizeof path))
+		return;
+	say(text, sizeof text,
+	    "%s was not found; if its storage is not mounted, remove the kept files by hand later",
+	    path);
+	say_more(why->text, sizeof why->text, text);
+}

@@ -98,4 +98,8 @@ JUDGE(disks_removed);
 	           .act = {disks_release, disks_done}, .optional = true, .harmless = true,         \
 	           .timeout = LVM_TIMEOUT)
 
+/* Remember a kept disk that `delete` has not found, and add it to the outcome. */
+void disks_note_absent(CONTEXT, const struct command_result *result);
+void disks_report_absent(CONTEXT, struct step_why *why);
+
 #endif

@@ -111,7 +111,7 @@ static int bind_kept(const struct engine_view *view, const struct job_row *job, 
 	if (kept_title_is_ambiguous(view, title, why))
 		return -EINVAL;
 	for (uint32_t cursor = 0; kept_next_plain(view, &cursor, &kept);) {
-		if (!kept_is_meant(context->view, &kept, title))
+		if (!kept_is_meant(view, &kept, title))
 			continue;
 		uint64_t owner = of_volume ? kept.disks[0].id : disk_id_from(kept.owner);
 		has_old_record |= owner == 0; /* 0.2.0 kept it, so it is of no later volume. */

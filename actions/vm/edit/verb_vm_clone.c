@@ -33,6 +33,10 @@
 
 enum { SOURCE, TARGET }; /* Both are the source's host. */
 
+#define NO_VARIABLES_KEY "no_variables"
+#define NO_VARIABLES                                                                               \
+	"the clone gets new UEFI variables, because the snapshot had none yet or they are lost"
+
 struct cloner {
 	const struct plan_context *context;
 	struct step_why *why;
@@ -43,8 +47,9 @@ struct cloner {
 	struct guest_state state;  /* of that snapshot */
 	struct disk_list disks;
 	struct disk_changes changes;
-	struct vm_uuid uuid;   /* of a container's clone; else zero */
-	struct bytes settings; /* likewise */
+	struct disk_location locations[VM_DISKS_MAX]; /* to which some changes refer */
+	struct vm_uuid uuid;                          /* of a container's clone; else zero */
+	struct bytes settings;                        /* likewise */
 };
 
 static const char *given(const struct cloner *c, const char *name)
@@ -118,6 +123,29 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 	return disk_check_replica_pools(c->context->view, disk, c->why);
 }
 
+/* Since the snapshot, another disk may have taken the path of one that it does not copy. */
+static int follow_uncopied_disk(struct cloner *c, const char *label)
+{
+	for (const struct state_disk *disk = c->state.disks; disk < c->state.disks + c->state.count;
+	     disk++) {
+		if ((disk->flags & NEED_BACKING) || strcmp(disk->label, label) != 0 ||
+		    c->changes.count == VM_DISKS_MAX)
+			continue;
+		struct disk_location *at = &c->locations[c->changes.count];
+		if (!state_locate(c->context->view, disk, at) || at->record[0] != '\0')
+			return REFUSE(c->why, -ENOENT,
+			              "the snapshot shares %s, which was replaced or deleted "
+			              "since: essaim vm history %s",
+			              disk->end.path, SHELL_WORD(c->source.name));
+		if (strcmp(at->path, disk->end.path) == 0)
+			return 0;
+		struct disk_change *change = &c->changes.list[c->changes.count++];
+		disk_change_to(change, &at->end);
+		say(change->label, sizeof change->label, "%s", label);
+	}
+	return 0;
+}
+
 /* Both machines keep what they do not write to, or are meant to share. */
 static void consider(void *context, const struct written_need *written)
 {
@@ -129,6 +157,9 @@ static void consider(void *context, const struct written_need *written)
 	    strcmp(need->label, "filesystem") != 0 &&
 	    (seed == NULL || strcmp(seed, need->source) != 0))
 		c->status = copy_disk(c, written);
+	else if (c->status == 0 && (need->flags & (NEED_READONLY | NEED_SHAREABLE)) &&
+	         !(need->flags & (NEED_BACKING | NEED_REMOVABLE)))
+		c->status = follow_uncopied_disk(c, need->label);
 }
 
 static int find_source(struct cloner *c, struct operation_plan *out)
@@ -161,6 +192,7 @@ static int find_source(struct cloner *c, struct operation_plan *out)
 static int find_snapshot(struct cloner *c, struct operation_plan *out)
 {
 	char variables[DISK_KEPT_PATH_SIZE];
+	struct vm_needs written;
 	struct vm_place place;
 	int r = vm_place_kept(c->context, &place, c->why);
 	if (r == 0)
@@ -174,9 +206,13 @@ static int find_snapshot(struct cloner *c, struct operation_plan *out)
 	out->targets[out->target_count++] = c->node.id;
 	kept_lock(&c->snapshot, &out->locks);
 	memo_set(out->memo, "source", c->snapshot.owner);
+	snapshot_drop_missing_firmware(c->context, c->node.id, &c->snapshot);
 	disk_kept_name(c->snapshot.firmware[0], c->snapshot.tag, variables);
+	vm_needs_written(c->state.guest.row.definition, &written);
 	if (c->snapshot.firmware[0][0] != '\0')
 		memo_set(out->memo, "variables", variables);
+	else if (vm_needs_find(&written, NEED_NVRAM, NULL))
+		memo_set(out->memo, NO_VARIABLES_KEY, "yes");
 	if (c->snapshot.differs)
 		memo_set(out->memo, DRBD_CLONES_DIFFER, "yes");
 	return vm_name_free(c->context, &place, given(c, "new"), c->why);
@@ -265,6 +301,8 @@ static void describe_plan(const struct cloner *c, struct operation_plan *out)
 		    c->disks.disks[i].from.path, c->disks.disks[i].to.path);
 		say_more(out->told, sizeof out->told, copy);
 	}
+	if (memo_get(out->memo, NO_VARIABLES_KEY, copy, sizeof copy))
+		say_more(out->told, sizeof out->told, NO_VARIABLES);
 }
 
 static int plan(const struct plan_context *asked, struct operation_plan *out, struct step_why *why)
@@ -417,6 +455,8 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		    why, STEP_OK,
 		    "the clone has the source's network configuration; if that has a static "
 		    "address, change it before both run");
+	if (volume_memo_is(context, NO_VARIABLES_KEY, "yes"))
+		say_more(why->text, sizeof why->text, NO_VARIABLES);
 	attachments_report(context->memo, why);
 	return vm_defined_rows(context, OPERATION_DONE, out, why);
 }

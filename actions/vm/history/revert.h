@@ -26,8 +26,7 @@
 #include "actions/vm/vm_steps.h"
 
 #define REVERT_LEAVES_FIRMWARE                                                                     \
-	"its UEFI variables or TPM state do not return, because it had none yet or their host is " \
-	"gone"
+	"its UEFI variables or TPM state do not return, because it had none yet or they are lost"
 #define REVERT_COPIES "copies"
 
 /*
@@ -43,7 +42,7 @@ struct revert {
 	struct disk_list record;
 	struct guest_state state;
 	bool has_state, whole;
-	bool firmware_lost;    /* with the host of a snapshot */
+	bool firmware_lost;    /* of a snapshot */
 	struct vm_place place; /* without a row if the guest was deleted */
 	struct vm_row deleted; /* then the state's row, under the guest's last name */
 	struct vm_seen present;

@@ -392,6 +392,9 @@ static void describe_plan(const struct revert *r, const char *name, struct opera
 		say(out->told + strlen(out->told), sizeof out->told - strlen(out->told),
 		    "; drop the old definition, which --to %llu would bring back too", id);
 	say_more(out->told, sizeof out->told, r->remarks.text);
+	if (r->returning.blank_firmware != 0)
+		say_more(out->told, sizeof out->told,
+		         "give it new UEFI variables or TPM state, because it had none yet");
 	if (!is_snapshot(&r->record) || !lacks_firmware(r))
 		return;
 	say_more(out->told, sizeof out->told, REVERT_LEAVES_FIRMWARE);
@@ -409,6 +412,7 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 		return status;
 	const struct vm_row *row = r->place.row != NULL ? r->place.row : &r->deleted;
 	r->locks = &out->locks;
+	r->firmware_lost |= snapshot_drop_missing_firmware(context, r->place.node.id, &r->record);
 	begin_lists(r);
 	status = vm_plan(&r->place, row->name, &row->uuid, out, why);
 	if (status == 0)

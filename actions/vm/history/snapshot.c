@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/engine/preflight.h"
 #include "actions/storage/lvm.h"
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
@@ -131,6 +132,55 @@ bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct
 		dropped = true;
 	}
 	return dropped;
+}
+
+static bool file_is_missing(const struct plan_context *context, node_id host, const char *path)
+{
+	struct bytes answer;
+	return preflight_identify(context, host, path, &answer) == 0 && answer.size == 0;
+}
+
+bool snapshot_drop_missing_firmware(const struct plan_context *context, node_id host,
+                                    struct disk_list *record)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	bool dropped = false;
+	for (size_t i = 0; is_snapshot(record) && i < FIRMWARE_MAX; i++) {
+		disk_kept_name(record->firmware[i], record->tag, path);
+		if (record->firmware[i][0] == '\0' || !file_is_missing(context, host, path))
+			continue;
+		record->firmware[i][0] = '\0';
+		dropped = true;
+	}
+	return dropped;
+}
+
+static bool has_all_disks(const struct plan_context *context, const struct disk_list *record,
+                          node_id host)
+{
+	bool all = true;
+	for (const struct disk_copy *disk = record->disks; disk < record->disks + record->count;
+	     disk++)
+		all &=
+		    disk->to.kind == DISK_FILE
+			? !file_is_missing(context, host, disk->to.path)
+			: !snapshot_volume_is_lost(context->view, context->now_wall, record, disk);
+	return all;
+}
+
+bool snapshot_is_usable(const struct plan_context *context, struct disk_list *record)
+{
+	static struct guest_state state; /* too large for the stack */
+	const struct engine_view *view = context->view;
+	struct engine_member host;
+	if (!state_of_record(view, record, &state))
+		return false;
+	snapshot_drop_lost(view, context->now_wall, record);
+	for (uint32_t i = 0; view->member(view->context, i, &host); i++) {
+		if (host.state != UNREACHABLE && snapshot_is_on(view, record, &state, host.id))
+			return has_all_disks(context, record, host.id);
+	}
+	return false;
 }
 
 int snapshot_open(const struct plan_context *context, const struct vm_row *guest, const char *name,

@@ -53,6 +53,11 @@ bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct
 /* Whether that copy is a logical volume which all of its hosts report as absent. */
 bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
                              const struct disk_list *record, const struct disk_copy *disk);
+/* Drops the firmware state whose copy that host does not find. Returns whether there was some. */
+bool snapshot_drop_missing_firmware(const struct plan_context *context, node_id host,
+                                    struct disk_list *record);
+/* Whether a host that has all of its disks answers. */
+bool snapshot_is_usable(const struct plan_context *context, struct disk_list *record);
 /* Leaves only what the record's peer has. */
 void snapshot_reduce_to_peer(struct disk_list *record);
 /* The copy that it has of the drive with that label, or NULL. */

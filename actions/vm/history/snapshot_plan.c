@@ -331,12 +331,16 @@ static bool has_keep(const struct plan_context *context)
 	return arguments_get(context->arguments, "keep") != NULL;
 }
 
-/* Those that are older than the job belong to an earlier job of that name. */
+/*
+ * Only usable snapshots count towards --keep, and all others go once they are older than those. One
+ * that is older than the job belongs to an earlier job of that name.
+ */
 static void add_removals(const struct plan_context *context, const struct vm_row *guest,
                          uint64_t job_number, json_t *children)
 {
 	char owner[VM_UUID_TEXT];
 	uint64_t keep = 1;
+	json_t *usable = json_array(); /* for each child after the first */
 	decimal_parse(arguments_get(context->arguments, "keep"), SNAPSHOTS_MAX, &keep);
 	vm_uuid_text(&guest->uuid, owner);
 	for (other.tag[0] = '\0'; snapshot_next(context->view, owner, &other);) {
@@ -347,10 +351,14 @@ static void add_removals(const struct plan_context *context, const struct vm_row
 		    json_pack("{s:s, s:s}", "name", guest->name, "snapshot", other.tag));
 		json_object_set_new(child, "group",
 		                    json_integer((json_int_t)json_array_size(children)));
+		json_array_append_new(usable, json_boolean(snapshot_is_usable(context, &other)));
 		json_array_append_new(children, child);
 	}
-	for (; keep > 1 && json_array_size(children) > 1; keep--)
-		json_array_remove(children, json_array_size(children) - 1);
+	for (size_t last = json_array_size(children) - 1; keep > 1 && last > 0; last--) {
+		keep -= json_is_true(json_array_get(usable, last - 1));
+		json_array_remove(children, last);
+	}
+	json_decref(usable);
 }
 
 /* A failure of the first child ends the workflow, so nothing goes without a successor. */

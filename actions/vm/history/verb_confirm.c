@@ -487,8 +487,7 @@ static JUDGE(deleted)
 	if (result->code != COPY_DONE || !memo_get(context->memo, "deleting", tag, sizeof tag) ||
 	    !memo_set(context->memo, tag, "gone"))
 		return volume_failed(result, why, STEP_FAILED);
-	if (result->out.size > 0)
-		memo_set(context->memo, "absent", (const char *)result->out.data);
+	disks_note_absent(context, result);
 	step_commit(context);
 	return STEP_AGAIN;
 }
@@ -510,18 +509,6 @@ static bool drop_record(CONTEXT, struct verb_changes *out, struct step_why *why)
 	return !changes || state_drop(context->view, &kept, out);
 }
 
-/* A file that was moved away on purpose looks like one on a local storage that is not mounted. */
-static void report_absent(CONTEXT, struct step_why *why)
-{
-	char path[DISK_KEPT_PATH_SIZE], text[DISK_KEPT_PATH_SIZE + 128];
-	if (!memo_get(context->memo, "absent", path, sizeof path))
-		return;
-	say(text, sizeof text,
-	    "%s was not found; if its storage is not mounted, remove the kept files by hand later",
-	    path);
-	say_more(why->text, sizeof why->text, text);
-}
-
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
@@ -535,7 +522,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	}
 	if (volume_memo_is(context, "more", "yes"))
 		verdict_why(why, STEP_OK, "some old disks remain: run the command again");
-	report_absent(context, why);
+	disks_report_absent(context, why);
 	return true;
 }
 

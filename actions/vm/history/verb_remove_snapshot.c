@@ -136,6 +136,8 @@ static JUDGE(part_deleted)
 		step_commit(context);
 	if (verdict == STEP_OK && part != PARTS)
 		memo_set(context->memo, part_keys[part], "gone");
+	if (verdict == STEP_OK)
+		disks_note_absent(context, result);
 	return verdict;
 }
 
@@ -158,8 +160,10 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if ((state == OPERATION_UNDONE && !memo_is_committed(context->memo)) ||
 	    !find_record(context))
 		return true;
-	if (source_gone && peer_gone)
+	if (source_gone && peer_gone) {
+		disks_report_absent(context, why);
 		return kept_change(out, &record, true);
+	}
 	if (source_gone)
 		snapshot_reduce_to_peer(&record);
 	record.peer = peer_gone ? 0 : record.peer;

@@ -196,6 +196,7 @@ static BUILD(release_copies)
 		if (disk != NULL)
 			copies->disks[i].to = disk->to;
 	}
+	memcpy(copies->firmware, returning->firmware, sizeof copies->firmware);
 	return disks_call(copies, "release", out);
 }
 

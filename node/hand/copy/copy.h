@@ -101,6 +101,8 @@ void firmware_delete(const struct disk_list *list);
 /* What is replaced becomes this operation's copy, unless it has one. */
 void firmware_recover(const struct disk_list *list);
 void firmware_unrecover(const struct disk_list *list);
+/* Drops what only firmware_unrecover needed. */
+void firmware_release(const struct disk_list *list);
 
 /* ---- targets.c ---- */
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actions/engine/verb.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/volume/volume.h"
@@ -27,6 +28,7 @@ static int sync_entry(const char *path, const struct stat *file, int type, struc
 struct names {
 	const char *path;
 	char kept[DISK_KEPT_PATH_SIZE], origin[DISK_KEPT_PATH_SIZE], pending[DISK_KEPT_PATH_SIZE];
+	char was_absent[DISK_KEPT_PATH_SIZE + 8]; /* an empty file, while a snapshot returns */
 };
 
 static bool next(const struct disk_list *list, size_t *index, struct names *out)
@@ -39,6 +41,7 @@ static bool next(const struct disk_list *list, size_t *index, struct names *out)
 	disk_kept_name(out->path, list->tag, out->kept);
 	disk_kept_name(out->path, list->origin, out->origin);
 	disk_kept_name(out->path, "-new", out->pending);
+	say(out->was_absent, sizeof out->was_absent, "%s-none", out->kept);
 	return true;
 }
 
@@ -71,10 +74,21 @@ void firmware_delete(const struct disk_list *list)
 
 static void set_aside(const struct names *names)
 {
-	if (path_exists(names->kept))
+	if (path_exists(names->kept) || path_exists(names->was_absent))
 		file_delete(names->path);
 	else if (path_exists(names->path))
 		file_rename(names->path, names->kept);
+}
+
+static void note_if_absent(const struct names *names)
+{
+	if (path_exists(names->path) || path_exists(names->kept))
+		return;
+	int fd = open(names->was_absent, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd < 0)
+		fail_errno("create", names->was_absent);
+	close(fd);
+	sync_folder_of(names->was_absent);
 }
 
 void firmware_recover(const struct disk_list *list)
@@ -90,6 +104,8 @@ void firmware_recover(const struct disk_list *list)
 		if (!path_exists(names.origin))
 			continue;
 		copy_to_pending(names.origin, &names);
+		if (is_snapshot(list))
+			note_if_absent(&names);
 		set_aside(&names);
 		file_rename(names.pending, names.path);
 	}
@@ -100,9 +116,17 @@ void firmware_unrecover(const struct disk_list *list)
 	struct names names;
 	for (size_t i = 0; next(list, &i, &names);) {
 		file_delete(names.pending);
-		if (!path_exists(names.kept))
-			continue;
-		file_delete(names.path);
-		file_rename(names.kept, names.path);
+		if (path_exists(names.kept) || path_exists(names.was_absent))
+			file_delete(names.path);
+		if (path_exists(names.kept))
+			file_rename(names.kept, names.path);
+		file_delete(names.was_absent);
 	}
+}
+
+void firmware_release(const struct disk_list *list)
+{
+	struct names names;
+	for (size_t i = 0; next(list, &i, &names);)
+		file_delete(names.was_absent);
 }

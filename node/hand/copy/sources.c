@@ -175,12 +175,13 @@ void sources_unrecover(const struct disk_list *list)
 	}
 }
 
-/* Prints the first disk of a storage that was not there. */
+/* Prints the first disk of a storage or of a whole snapshot that was not there. */
 static void print_absent(const struct disk_list *list, const bool found[DISKS_MAX])
 {
 	char kept[DISK_KEPT_PATH_SIZE];
 	for (uint32_t i = 0; i < list->count; i++) {
-		if (!found[i] && list->disks[i].from.storage[0] != '\0' &&
+		if (!found[i] &&
+		    (is_snapshot(list) ? !list->remnant : list->disks[i].from.storage[0] != '\0') &&
 		    disk_kept_path(list, i, kept)) {
 			fputs(kept, stdout);
 			return;

@@ -189,7 +189,7 @@ int inspect_print_missing(void)
 		    (found.error != 0 && found.error != ENOENT))
 			code =
 			    virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
-		else if (found.error == ENOENT && S_ISDIR(found.folder.st_mode))
+		else if (found.error == ENOENT)
 			json_array_append_new(missing, json_string(path));
 	}
 	if (code == VIRT_DONE)

@@ -38,7 +38,7 @@ int inspect_print_identity(const char *path);
 int inspect_print_reflinks(const char *path, const char *folder);
 /*
  * Reads paths, each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...]} with those
- * whose folder exists without them.
+ * that do not exist.
  */
 int inspect_print_missing(void);
 

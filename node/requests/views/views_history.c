@@ -132,7 +132,7 @@ static json_t *state_json(const struct history *h)
 	bool firmware_dropped = snapshot_drop_lost(view, h->now_wall, &record);
 	bool firmware_missing = firmware_is_missing(h),
 	     has_state = state_of_record(view, &record, &state);
-	bool complete = has_state && list_state_disks(h, &state, disks) && !firmware_missing;
+	bool complete = has_state && list_state_disks(h, &state, disks);
 	if (!has_state)
 		list_record_disks(view, disks);
 	bool out_of_reach = !view_member_by_id(view, record.source, &host) &&

@@ -18,7 +18,7 @@ from everyday_site import MIB, disks, refused, result_of, run, site, volumes, xm
 from migration_site import Site
 from reflinks import mount_xfs
 from restore_identity import stamp, stamps
-from vm_needs import LOCAL, shown, state_files
+from vm_needs import LOCAL, define, disk, shown, state_files
 from vms import die
 
 XFS = f"{LOCAL}/xfs"
@@ -54,7 +54,6 @@ def whole_state(clusters: list[Any]) -> None:
     s = add_xfs(site(clusters))
     run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@xfs", "--disk", "1M@local", "--node", "n1",
         "--firmware", "uefi", "--tpm")
-    run(s, "vm", "snapshot", "web", "new")
     run(s, "vm", "start", "web")
     refused(s, "vm", "snapshot", "web", "good", says="essaim backup run web --label good")
     run(s, "vm", "stop", "web")
@@ -67,11 +66,6 @@ def whole_state(clusters: list[Any]) -> None:
     refused(s, "vm", "confirm", "web", says="no old disks", dry_run=False)
     refused(s, "volume", "confirm", snapshots(s)["good"]["id"], says="vm remove-snapshot", dry_run=False)
     refused(s, "vm", "migrate", "web", "--to", "n2", says="--leave-snapshots")
-    revert(s, "new")
-    expect(not any(file.exists() for file in files), "before its first boot, it had no firmware state")
-    run(s, "vm", "revert", "web", "--confirm", "web")
-    expect(all(file.read_bytes() == data for file, data in files.items()), "that revert has kept it")
-    run(s, "vm", "remove-snapshot", "web", "new")
     for changes in ([("vm", "set", "web", "--memory", "80M"), ("volume", "extend", "xfs/web", "+1M")],
                     [("vm", "migrate", "web", "--to", "n2", "--leave-snapshots"), ("vm", "confirm", "web")],
                     [("vm", "delete", "web", "--confirm", "web"), ("volume", "confirm", "web")]):
@@ -88,17 +82,72 @@ def whole_state(clusters: list[Any]) -> None:
     with s.file(1, state["disks"][1]["path"]).open("rb"):
         refused(s, "vm", "remove-snapshot", "web", "good", says="in use", dry_run=False)
     expect(snapshots(s)["good"]["whole"] and len(copies(s)) == 2, "a refused removal leaves it whole")
-    for file, field in ((s.file(1, state["disks"][1]["path"]), "'contents': 'lost'"),
-                        (next(Path(s.h[1].folder).rglob(f"*VARS*.kept-{state['id']}-*")), "'firmware_lost': True")):
-        aside = file.rename(f"{file}.aside")
-        damaged = snapshots(s)["good"]
-        expect(not damaged["whole"] and field in str(damaged), f"the history shows that {file} is gone: {damaged}")
-        refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="is missing", dry_run=False)
-        aside.rename(file)
-    expect(stamps(s, "web") == ["a", "b"] and "unchecked" not in snapshots(s)["good"], "those reverts were undone")
     run(s, "vm", "remove-snapshot", "web", "good")
     left = copies(s) + list(Path(s.h[1].folder).rglob(f"*.kept-{state['id']}-*"))
     expect(not left and not snapshots(s) and stamps(s, "web") == ["a", "b"], f"only the snapshot is gone: {left}")
+
+
+def fail_next_definition(s: Site) -> None:
+    helper, flag = Path(s.h[1].hand).with_name("essaim-virt"), Path(s.c.folder, "fail")
+    helper.with_suffix(".real").hardlink_to(helper)
+    script = helper.with_suffix(".new")
+    script.write_text(f'#!/bin/bash\n[ "$1" = define ] && rm {flag} 2>/dev/null && echo broken >&2 && exit 1\n'
+                      'exec "$0.real" "$@"\n')
+    script.chmod(0o755)
+    script.rename(helper)
+    flag.touch()
+
+
+@case("snapshot: one from before the first boot resets the firmware, and lost copies are reported", lasts=25)
+def blank_and_lost(clusters: list[Any]) -> None:
+    s = site(clusters)
+    run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@local", "--node", "n1", "--firmware", "uefi",
+        "--tpm")
+    for words in ("vm snapshot web new", "vm start web", "vm stop web", "vm snapshot web good"):
+        run(s, *words.split())
+    files = {file: file.read_bytes() for file in state_files(s.h, 1, "web", shown(s.h, "web")["uuid"])}
+    expect("give it new UEFI" in run(s, "vm", "revert", "web", "--to", "new", "--dry-run"), "the plan has the reset")
+    revert(s, "new")
+    expect(not any(file.exists() for file in files), "before its first boot, it had no firmware state")
+    fail_next_definition(s)
+    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="broken", dry_run=False)
+    expect(not any(file.exists() for file in files), "a revert that fails takes the firmware state away again")
+    run(s, "vm", "revert", "web", "--confirm", "web")
+    expect(all(file.read_bytes() == data for file, data in files.items()), "the reset has kept the newer state")
+
+    state = snapshots(s)["good"]
+    next(Path(s.h[1].folder).rglob(f"*VARS*.kept-{state['id']}-*")).unlink()
+    expect(snapshots(s)["good"]["firmware_lost"] and "unchecked" not in state, "the history shows the loss")
+    expect("gets new UEFI" in run(s, "vm", "clone", "web", "twin", "--snapshot", "good"), "so does a clone")
+    expect("do not return" in run(s, "vm", "revert", "web", "--to", "good", "--confirm", "web"), "and a revert")
+    s.file(1, state["disks"][0]["path"]).unlink()
+    state = snapshots(s)["good"]
+    expect(not state["whole"] and state["disks"][0]["contents"] == "lost", f"a lost disk is shown: {state}")
+    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="is missing", dry_run=False)
+    expect("was not found" in run(s, "vm", "remove-snapshot", "web", "good"), "the removal names it")
+    expect(not list(Path(s.h[1].folder).rglob("*.kept-*-none")), "no note of a revert is left")
+
+
+@case("snapshot: a clone follows a renamed shared disk, and --keep does not count a lost snapshot", lasts=15)
+def changed_since(clusters: list[Any]) -> None:
+    s = site(clusters)
+    for words in ("volume create local/web 1M --node n1", "volume create local/data 1M --node n1"):
+        run(s, *words.split())
+    drives = disk(f"{LOCAL}/local/web.raw") + disk(f"{LOCAL}/local/data.raw", "vdb", more="<shareable/>")
+    define(s.h, "web", drives)
+    for words in ("vm snapshot web good", "vm detach web vdb", "volume rename local/data moved",
+                  "volume create local/data 1M --node n1", "vm clone web twin --snapshot good"):
+        run(s, *words.split())
+    expect(disks(s, "twin")[1].endswith("/moved.raw"), f"the clone has the snapshot's disk: {disks(s, 'twin')}")
+    run(s, "job", "add", "nightly", "--every", "1d", "--", "vm", "snapshot", "web", "--keep", "2")
+    taken = []
+    for lose in (False, True, False, False):
+        run(s, "op", "wait", result_of(s, "job", "run", "nightly")["operation"])
+        name, state = list(snapshots(s).items())[-1]
+        taken.append(name)
+        if lose:
+            s.file(1, state["disks"][0]["path"]).unlink()
+        expect(list(snapshots(s))[1:] == (taken if len(taken) < 4 else taken[2:]), f"of {taken}: {list(snapshots(s))}")
 
 
 @case("snapshot: a running guest's takes no space, can be cloned, and a job removes only its own", lasts=25)
@@ -205,8 +254,8 @@ def dead_host(clusters: list[Any]) -> None:
 def template(clusters: list[Any]) -> None:
     s = add_xfs(site(clusters))
     run(s, "vm", "create", "gold", "--memory", "16M", "--disk", "64M@xfs", "--node", "n1")
-    with s.file(1, disks(s, "gold")[0]).open("r+") as disk:
-        disk.write("gold".ljust(8 * MIB))
+    with s.file(1, disks(s, "gold")[0]).open("r+") as image:
+        image.write("gold".ljust(8 * MIB))
     run(s, "vm", "start", "gold")
     refused(s, "vm", "set", "gold", "--template", "yes", says="essaim vm shutdown gold")
     run(s, "vm", "stop", "gold")
