@@ -34,6 +34,7 @@ OWNERS = (
     ("import", r"/v1/vms/import"),  # importing.py
     ("backup files", r"/v1/backups/(files|extract)"),  # backup_files.py
     ("backups", r"/v1/(repositories|backups)"),  # backups.py
+    ("migration", r"/v1/vms/{name}/(remove-)?snapshot"),
     ("migration",
      r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert|states)|volumes/{volume}/(copy|migrate|confirm))"),
     ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore|devices))"),
@@ -434,6 +435,9 @@ def migration(clusters):
     s.h.become(3, "web", {"n2": "off"})
     call.run(3, "POST /v1/vms/web/revert", {"confirm": "web"})
     expect(not call(3, "GET /v1/vms/web/states")["states"][-1]["expires"], "the replaced state is kept for good")
+    call.run(3, "POST /v1/vms/web/snapshot", {"snapshot": "good"})
+    expect(call(3, "GET /v1/vms/web/states")["states"][-1]["snapshot"] == "good", "the snapshot is listed")
+    call.run(3, "POST /v1/vms/web/remove-snapshot", {"snapshot": "good"})
     call.run(3, "POST /v1/vms/web/migrate", {"to": "n2"})
     call.run(3, "POST /v1/vms/web/confirm")
     call.check("migration")
