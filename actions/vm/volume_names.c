@@ -43,7 +43,7 @@ bool volume_name_is_taken(const struct engine_view *view, const char *storage, c
 		if (strcmp(volume.storage, storage) == 0 && strcmp(volume.name, name) == 0)
 			return true;
 	}
-	if (!storage_find(view, storage, &row, NULL) ||
+	if (!storage_find(view, storage, &row, NULL) || !storage_has(&row, CAPABILITY_VOLUMES) ||
 	    !storage_volume_path(&row, name, path, sizeof path - 2))
 		return false;
 	if (path_is_mentioned(view, path))

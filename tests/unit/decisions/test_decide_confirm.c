@@ -487,12 +487,12 @@ static void a_remnant_shrinks_to_the_disks_that_are_still_needed(void **state)
 	keep_state("essaim-7-0", web, "/srv/old", "/srv/new");
 	list.disks[list.count++] = (struct disk_copy){.from.path = "/srv/x", .to.path = "/srv/y"};
 	list.remnant = true;
-	say(list.deleted, sizeof list.deleted, "old");
+	say(list.deleted, sizeof list.deleted, "web");
 	committed(state_drop(view, &list, &changes));
 	FOR_VARIANTS("first child by-name")
 	{
 		op = operation("confirm", NULL);
-		give("volume", is("by-name") ? "old" : "7");
+		give("volume", is("by-name") ? "web" : "7");
 		if (is("child"))
 			give("child", "yes");
 		assert_true(is_accepted("volume", "confirm"));

@@ -4,6 +4,7 @@
 
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
+#include "actions/storage/volume_names.h"
 #include "actions/vm/disk_sharing.h"
 #include "actions/vm/history/snapshot.h"
 #include "tests/unit/decisions/fixtures/volume_group.h"
@@ -175,6 +176,14 @@ static void disks_on_two_drbd_storages_are_refused(void **state)
 	}
 }
 
+/* Otherwise the master would search for a free name forever. */
+static void no_name_is_taken_on_a_storage_without_volumes(void **state)
+{
+	begin(DISK("/vms/web.raw"));
+	store_storage((struct storage_row){.name = "tank", .type = STORAGE_ZFS, .pool = "tank"});
+	assert_false(volume_name_is_taken(view, "tank", "new"));
+}
+
 static size_t allocations;
 
 static void *counting_malloc(size_t size)
@@ -232,6 +241,7 @@ int main(void)
 	    cmocka_unit_test(a_volume_is_lost_only_if_no_host_may_have_it),
 	    cmocka_unit_test(a_pool_is_missing_only_in_a_complete_report),
 	    cmocka_unit_test(a_nearly_full_pool_refuses_what_would_fill_it),
+	    cmocka_unit_test(no_name_is_taken_on_a_storage_without_volumes),
 	    cmocka_unit_test(firmware_is_given_up_only_when_its_host_is),
 	    cmocka_unit_test(disks_on_two_drbd_storages_are_refused),
 	};
