@@ -88,6 +88,11 @@ class Contract:
         if not self.does("volume upload /root/image STORAGE/first"):
             return
         self.does("volume extend STORAGE/first +4M")
+        if "files" in self.capabilities:
+            self.lab.sh("b", f"qemu-nbd --fork --pid-file /run/nbd.pid -k /run/nbd.sock -f raw {self.path('first')} "
+                             "</dev/null >/dev/null 2>&1")
+            self.lab.run(f"volume remove {self.storage}/first", says="is in use", status=1)
+            self.lab.sh("b", "pid=$(cat /run/nbd.pid); kill $pid; while [ -e /proc/$pid/fd/0 ]; do sleep 0.2; done")
         self.does("volume rename STORAGE/first second")
         self.expect_image("second")
         if self.does("volume snapshot STORAGE/second frozen", "volume-snapshots"):

@@ -9,10 +9,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "node/hand/files/files.h"
@@ -76,8 +78,24 @@ static bool mapped_by_loop(const struct stat *file)
 	return yes;
 }
 
+/* NFS 4 and SMB refuse a lease unless their server has delegated the file. */
+static bool is_on_network(int fd)
+{
+	struct statfs system;
+	return fstatfs(fd, &system) == 0 && (system.f_type == NFS_SUPER_MAGIC || system.f_type == SMB2_SUPER_MAGIC);
+}
+
+/* QEMU locks each image that it has open, and the server knows the locks of all hosts. */
+static bool may_be_locked(int fd)
+{
+	struct flock lock = {.l_type = F_WRLCK};
+	return fcntl(fd, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
+}
+
 bool file_in_use(int fd, const struct stat *file)
 {
+	if (is_on_network(fd))
+		return may_be_locked(fd) || open_somewhere(file) || mapped_by_loop(file);
 	signal(SIGIO, SIG_IGN); /* somebody wants to open it meanwhile: they wait until we are done */
 	if (fcntl(fd, F_SETLEASE, F_WRLCK) == 0)
 		return false;
