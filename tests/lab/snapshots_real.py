@@ -27,6 +27,10 @@ REVERT_STEPS = (("b", "create-clone"), ("b", "start"), ("a", "create-clone"), ("
                 ("a", "make-primary"), ("a", "make-secondary"), ("a", "keep"), ("a", "recover"))
 
 
+class RoomySite(SoakSite):
+    disk_mib = 160  # A replaced disk cannot be deleted while a host that had its guest is dead.
+
+
 def disk_of(site: SoakSite, guest: str, host: str = "a") -> str:
     return str(re.findall(r"source dev='(.*?)'", site[host].sh(f"cat /etc/libvirt/qemu/{guest}.xml"))[0])
 
@@ -141,7 +145,7 @@ def survives_a_failover(guest: FastGuest) -> None:
         site.refused(WITNESS, "vm snapshot web alone --timeout 60s", "not connected and in sync")
         site.order("vm stop web")
         site.order("node declare-dead a --confirm a")
-        revert(site, "web")  # The pool has no room for the replaced state beside a second copy.
+        site.order("vm revert web --to good --confirm web")
         expect(site["b"].sh(f"cat {key}") == "first", "the other host has the snapshot's TPM state")
         site.order("vm remove-snapshot web good")
     await_rest(site)
@@ -197,7 +201,7 @@ def stopped_guests(new_site: Any) -> None:
 
 @case("the snapshot of a writing machine on DRBD survives a fail-over, with its TPM state", lasts=700)
 def failover(new_site: Any) -> None:
-    site = new_site(SoakSite)
+    site = new_site(RoomySite)
     site.definition = soak_guest.DEFINITION.replace("<serial", f"{TPM}<serial")
     site.install()
     survives_a_failover(FastGuest(site))

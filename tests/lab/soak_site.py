@@ -22,13 +22,12 @@ from uefi_tpm import prepare_host
 from volatile_disk import VolatileDisk
 
 HOSTS, WITNESS = "ab", "c"
-DATA_MIB = 72
 HOST_SETUP = r"""set -e
 # Boots take most of the test's time, so these are left out.
 mkdir -p /etc/systemd/system-generators
 for name in nfs-server- rpc-pipefs- systemd-sysv- systemd-getty- systemd-gpt-auto- systemd-cryptsetup- \
     systemd-veritysetup- systemd-integritysetup- systemd-hibernate-resume- systemd-rc-local- systemd-debug-; do
-    ln -sf /dev/null /etc/systemd/system-generators/${name}generator
+    ln -sf /dev/null /etc/systemd/system-generators/${{name}}generator
 done
 for unit in nfs-server.service nfs-client.target rpcbind.service rpcbind.socket cron.service logrotate.timer \
     getty.target systemd-logind.service systemd-update-utmp.service systemd-update-utmp-runlevel.service \
@@ -36,16 +35,16 @@ for unit in nfs-server.service nfs-client.target rpcbind.service rpcbind.socket 
     modprobe@loop.service dev-hugepages.mount dev-mqueue.mount sys-kernel-debug.mount sys-kernel-tracing.mount; do
     ln -sf /dev/null /etc/systemd/system/$unit
 done
-echo 'devices { global_filter = [ "r|^/dev/drbd1[0-2][0-9][0-9]$|" ] }' >/etc/lvm/lvmlocal.conf
+echo 'devices {{ global_filter = [ "r|^/dev/drbd1[0-2][0-9][0-9]$|" ] }}' >/etc/lvm/lvmlocal.conf
 printf 'ON_SHUTDOWN=shutdown\nSHUTDOWN_TIMEOUT=1\n' >>/etc/default/libvirt-guests
 networkctl reload
 # A pool that passes discards down leaks their blocks if the power is cut meanwhile.
 vgcreate -q -s 1M vg0 /dev/vdb /dev/vdc
-lvcreate -qy -n pool -L 64M vg0 /dev/vdb
+lvcreate -qy -n pool -L {pool_mib}M vg0 /dev/vdb
 lvcreate -qy -n metadata -L 4M vg0 /dev/vdc
 lvconvert -qy --type thin-pool --poolmetadata metadata --poolmetadataspare n --errorwhenfull y \
     --discards nopassdown vg0/pool
-lvcreate -qy -n filler -V 72M --thinpool pool vg0
+lvcreate -qy -n filler -V {disk_mib}M --thinpool pool vg0
 """
 
 
@@ -53,9 +52,10 @@ class SoakSite(Site):
     records_are_in_a_file = False
     definition = soak_guest.DEFINITION
     failover = "normal"
+    disk_mib = 72  # Its thin pool has 8 less.
 
     def __init__(self, build: str) -> None:
-        super().__init__(build, count=3, disk_mib=DATA_MIB, whole=HOSTS)
+        super().__init__(build, count=3, disk_mib=self.disk_mib, whole=HOSTS)
         self.lock = threading.Lock()  # for the switches below, and for power
         self.unplugged: list[str] = []
         self.cut_links: list[tuple[str, int]] = []
@@ -119,7 +119,7 @@ class SoakSite(Site):
 
     def install_host(self, host: Machine) -> None:
         host.put("/etc/systemd/network/12-soak.network", soak_guest.NETWORK_FILE.format(number=host.number))
-        host.sh(HOST_SETUP, limit=300)
+        host.sh(HOST_SETUP.format(disk_mib=self.disk_mib, pool_mib=self.disk_mib - 8), limit=300)
         host.put("/usr/bin/restic", Path(shutil.which("restic") or "").read_bytes())
         host.sh(f"chmod +x /usr/bin/restic; mkdir /srv/{host.name}")
         prepare_host(host)
