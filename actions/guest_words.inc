@@ -104,6 +104,10 @@ WORD("variables", STEP, 3, VM(BY_UUID, state_copy_variables(libvirt, uuid, words
 WORD("attach-state", STEP, 3, VM(NO_LIBVIRT, state_mirror_change(STATE_ATTACH, words)), NONE)
 WORD("detach-state", STEP, 1, VM(NO_LIBVIRT, state_mirror_change(STATE_DETACH, words)), NONE)
 WORD("drop-state", STEP, 1, VM(NO_LIBVIRT, state_mirror_change(STATE_DROP, words)), NONE)
+WORD("copy-state", STEP, 4, VM(NO_LIBVIRT, state_mirror_in_pool(STATE_ATTACH, words)), NONE)
+WORD("load-state", STEP, 2, VM(NO_LIBVIRT, state_mirror_in_pool(STATE_LOAD, words)), NONE)
+WORD("leave-state", STEP, 1, VM(NO_LIBVIRT, state_mirror_in_pool(STATE_DROP, words)), NONE)
+WORD("erase-state", STEP, 1, VM(NO_LIBVIRT, state_mirror_in_pool(STATE_ERASE, words)), NONE)
 WORD("watch-state", WATCH, 0, VM(NO_LIBVIRT, state_mirror_watch()), NONE)
 
 /* All guests of the host */
@@ -119,6 +123,7 @@ WORD("reflinks", LINE, 2, VM(NO_LIBVIRT, inspect_print_reflinks(words[0], words[
 WORD("missing-files", LINE, 1, VM(NO_LIBVIRT, inspect_print_missing()), ALL(inspect_print_missing()))
 WORD("grow", STEP, 2, VM(0, virt_grow(libvirt, words[0], words[1])), ALL(search_one(argv, grow_if_user)))
 WORD("vlan", STEP, 1, VM(NO_LIBVIRT, vlan_build(words[0])), ALL(vlan_build(argv[2])))
+WORD("ceph-secrets", STEP, 1, VM(0, ceph_secrets_update(libvirt)), NONE)
 
 /* Folders and devices of the host */
 WORD("restartable", LINE, 1, VM(EXISTING | OBJECTIONS, passthrough_allows_restart(domain)), CT(EXISTING | OBJECTIONS, word_restartable))

@@ -39,7 +39,7 @@ enum program {
 	PROGRAM_EXT_HEADER,     /* dumpe2fs -h DEVICE */
 	PROGRAM_EXT_MINIMUM,    /* resize2fs -P DEVICE: how small it could be; changes nothing */
 	PROGRAM_XFS_INFO,       /* retired */
-	PROGRAM_ZPOOL,          /* zpool list | status */
+	PROGRAM_ZPOOL,          /* zpool list | status, for an older daemon */
 	PROGRAM_ZFS,            /* retired */
 	PROGRAM_FILE,           /* helper: a folder's volumes, see below */
 	PROGRAM_HOOK,           /* an executable of the administrator: before.d/NAME, after.d/NAME, run.d/NAME */
@@ -67,6 +67,7 @@ enum program {
 	PROGRAM_FILE_LINE,      /* helper: essaim-files contents, asked by a tunnel; changes nothing */
 	PROGRAM_SNAPSHOT,       /* helper: pauses a guest and takes its snapshot (node/hand/snapshot/snapshot.h) */
 	PROGRAM_RESUME,         /* its word `resume`, which the hand runs by itself */
+	PROGRAM_POOL,           /* helper: volumes of ZFS and Ceph (node/hand/volume/pool.h) */
 	PROGRAM_COUNT
 };
 

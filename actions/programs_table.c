@@ -83,6 +83,10 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "probe mark unmark list state create copy place withdraw drop extend rename remove",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(1),
 	},
+	[PROGRAM_POOL] = {
+		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "", .words = "pool",
+		.deadline = 10 * MINUTE, .output_max = MEGABYTES(4),
+	},
 	[PROGRAM_FILE_LINE] = {
 		.name = "files", .paths = {"essaim-files"}, .helper = true, .stream = true, .line = true, .options = "",
 		.words = "contents",

@@ -47,6 +47,7 @@
 #include "node/upkeep/vm_permit.h"
 #include "node/requests/locate.h"
 #include "node/requests/watch.h"
+#include "node/upkeep/ceph_upkeep.h"
 
 #define DRAIN_PATIENCE (500 * MILLISECOND)
 #define STORE_PATIENCE SECOND
@@ -225,7 +226,7 @@ static int open_parts(struct body *b, struct error *error)
 	b->checkup = checkup_create(b);
 	b->vm_boot = vm_boot_create(b);
 	b->host_back = host_back_create(b);
-	if (!kept_expiry_start(b) || !backup_sweep_start(b) || !vlan_repair_start(b))
+	if (!kept_expiry_start(b) || !backup_sweep_start(b) || !vlan_repair_start(b) || !ceph_upkeep_start(b))
 		return error_set(error, -ENOMEM, "out of memory");
 	b->tunnels = tunnels_create(b);
 	b->usage_history = usage_history_create(b);

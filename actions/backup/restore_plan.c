@@ -379,7 +379,7 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	disk->size_bytes = (uint64_t)size;
 	disk->data_bytes = (uint64_t)data;
 	struct disk_change *change = &r->changes.list[r->changes.count++];
-	disk_change_to(change, &disk->to);
+	disk_change_to(r->context->view, change, &disk->to);
 	say(change->label, sizeof change->label, "%s", backup_text(saved, "target"));
 	return 0;
 }

@@ -76,6 +76,8 @@ static int add_disk(const struct engine_view *view, const json_t *copy, struct s
 	uint64_t size = (uint64_t)json_integer_value(json_object_get(copy, "size"));
 	if (list.count == VM_DISKS_MAX || size == 0 || size > DISK_STREAM_MAX)
 		return REFUSE(-EINVAL, "the list of its disks is malformed");
+	if (text_of(copy, "in_place")[0] != '\0')
+		return disks_adopt(view, &list, text_of(copy, "in_place"), size, why);
 	struct disk_request request = {
 	    .path = TO_BE_COPIED, .format = "raw", .storage = storage, .name = name};
 	int r = choose_storage(view, copy, storage, why);
@@ -89,7 +91,7 @@ static int add_disk(const struct engine_view *view, const json_t *copy, struct s
 	disk->size_bytes = disk_whole_sectors(size);
 	disk->data_bytes = (uint64_t)json_integer_value(json_object_get(copy, "data"));
 	struct disk_change *change = &changes.list[changes.count++];
-	disk_change_to(change, &disk->to);
+	disk_change_to(view, change, &disk->to);
 	say(change->label, sizeof change->label, "%s", text_of(copy, "target"));
 	return 0;
 }
@@ -104,6 +106,9 @@ static void describe_plan(const json_t *copies, const char *node, struct operati
 		say(copy, sizeof copy, "copy %s to %s/%s",
 		    text_of(json_array_get(copies, i), "device"), list.disks[i].to.storage,
 		    list.disks[i].to.volume);
+		if (list.disks[i].adopts)
+			say(copy, sizeof copy, "adopt the volume %s/%s", list.disks[i].to.storage,
+			    list.disks[i].to.volume);
 		say_more(out->told, sizeof out->told, copy);
 	}
 }

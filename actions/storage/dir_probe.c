@@ -8,12 +8,10 @@
 
 bool dir_probe_call(const struct storage_row *row, struct command_line *out)
 {
-	struct dir_seen subject;
 	memset(out, 0, sizeof *out);
 	if (storage_driver(row)->probe == NULL)
 		return false;
-	dir_probe_begin(row, &subject);
-	storage_driver(row)->probe(subject.path, out);
+	storage_driver(row)->probe(row, out);
 	return !out->overflow;
 }
 
@@ -54,7 +52,7 @@ static void round_free(struct dir_seen *d)
 		d->free -= d->free % step;
 }
 
-/* ---- a folder: lines "KEY VALUE" ---- */
+/* ---- lines "KEY VALUE" ---- */
 
 static bool take_line(const char *line, size_t size, struct dir_seen *d)
 {
@@ -75,6 +73,8 @@ static bool take_line(const char *line, size_t size, struct dir_seen *d)
 		d->free = number(value, length);
 	else if (is(line, key, "marker"))
 		take_text(value, length, d->marker, sizeof d->marker);
+	else if (is(line, key, "health"))
+		take_text(value, length, d->health, sizeof d->health);
 	else if (is(line, key, "listed"))
 		d->listed = is(value, length, "yes");
 	else
@@ -105,33 +105,9 @@ static bool parse_folder(const char *text, struct dir_seen *d)
 	return any;
 }
 
-/* ---- a pool: one line, name size free health guid, with tabs between ---- */
-
-static bool parse_pool(const char *text, struct dir_seen *d)
-{
-	const char *fields[5];
-	size_t sizes[5];
-	for (int i = 0; i < 5; i++) {
-		fields[i] = text;
-		sizes[i] = strcspn(text, "\t\n");
-		text += sizes[i];
-		if (*text != (i < 4 ? '\t' : '\n') || sizes[i] == 0)
-			return false;
-		text++;
-	}
-	if (!is(fields[0], sizes[0], d->path))
-		return false;
-	d->size = number(fields[1], sizes[1]);
-	d->free = number(fields[2], sizes[2]);
-	take_text(fields[3], sizes[3], d->health, sizeof d->health);
-	take_text(fields[4], sizes[4], d->marker, sizeof d->marker);
-	d->mounted = d->writable = is(fields[3], sizes[3], "ONLINE") || is(fields[3], sizes[3], "DEGRADED");
-	return true;
-}
-
 bool dir_probe_parse(const char *text, struct dir_seen *d)
 {
-	if (!(d->kind == DIR_ZFS ? parse_pool(text, d) : parse_folder(text, d)))
+	if (!parse_folder(text, d))
 		return false;
 	d->state = INVENTORY_SEEN;
 	d->since_wall = 0;

@@ -1,12 +1,12 @@
 /*
- * dir_probe.h: what `essaim-files probe` and `zpool list` say of a folder or a pool. Pure.
+ * dir_probe.h: what `essaim-files probe` and `essaim-copy pool probe` say of a folder or a pool. Pure.
  *
  * Invariants
  *   1. Any bytes are taken: unknown keys are passed over, a text is cut to what is printable and fits.
  *   2. What is not said is unknown, never so: a folder is mounted and writable only by the tool's word.
  *   3. Free room is told in hundredths of the size, so that a folder in use is no stream of facts.
  *
- * Sources: programs.h for the words of probe; zpool-list(8).
+ * Sources: programs.h and node/hand/volume/pool.h for the words of probe.
  */
 #ifndef ESSAIM_DIR_PROBE_H
 #define ESSAIM_DIR_PROBE_H

@@ -22,12 +22,13 @@ json_t *disk_end_json(const struct disk_end *end)
 static json_t *disk_json(const struct disk_copy *disk)
 {
 	return json_pack(
-	    "{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*, s:o*, s:o*}", "from",
+	    "{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*, s:o*, s:o*, s:o*}", "from",
 	    disk_end_json(&disk->from), "to", disk_end_json(&disk->to), "allocate", disk->allocate,
 	    "verbatim", disk->verbatim, "size", (json_int_t)disk->size_bytes, "data",
 	    (json_int_t)disk->data_bytes, "filled", disk->filled ? json_true() : NULL, "id",
 	    disk->id != 0 ? json_integer((json_int_t)disk->id) : NULL, "shares",
-	    disk->shares ? json_true() : NULL, "padded", disk->padded ? json_true() : NULL);
+	    disk->shares ? json_true() : NULL, "padded", disk->padded ? json_true() : NULL,
+	    "adopts", disk->adopts ? json_true() : NULL);
 }
 
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity)
@@ -106,12 +107,16 @@ static bool read_name(const json_t *object, const char *key, char *out, size_t c
 
 static bool fits_kind(const struct disk_end *end)
 {
+	bool is_image = source_is_ceph(end->path) && disk_source_is_legal(end->path);
 	switch (end->kind) {
 	case DISK_FILE:
 		return end->path[0] == '/' && !disk_path_is_device(end->path);
 	case DISK_LVM:
-	case DISK_DEVICE:
 		return disk_path_is_device(end->path);
+	case DISK_DEVICE:
+		return disk_path_is_device(end->path) || is_image;
+	case DISK_POOLED:
+		return source_is_zvol(end->path) || is_image;
 	case DISK_KINDS:
 		break;
 	}
@@ -139,6 +144,7 @@ static bool read_disk(const json_t *object, struct disk_copy *out)
 	out->allocate = read_flag(object, "allocate");
 	out->filled = read_flag(object, "filled");
 	out->shares = read_flag(object, "shares");
+	out->adopts = read_flag(object, "adopts");
 	out->padded = read_flag(object, "padded");
 	out->verbatim = read_flag(object, "verbatim");
 	return disk_end_read(json_object_get(object, "from"), &out->from) &&
@@ -236,8 +242,10 @@ bool disk_is_reserved(const struct disk_copy *disk)
 
 bool disk_is_thin(const struct disk_copy *disk)
 {
-	return disk->to.kind == DISK_FILE ? !disk_is_reserved(disk)
-	                                  : disk->to.kind == DISK_LVM && disk->to.pool[0] != '\0';
+	return disk->to.kind == DISK_FILE
+	           ? !disk_is_reserved(disk)
+	           : disk->to.kind == DISK_POOLED ||
+	                 (disk->to.kind == DISK_LVM && disk->to.pool[0] != '\0');
 }
 
 uint64_t disks_headroom(uint64_t storage_bytes)
@@ -250,6 +258,18 @@ const char *disk_file_name(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	return slash != NULL ? slash + 1 : path;
+}
+
+bool disk_source_is_legal(const char *source)
+{
+	struct ceph_image image;
+	return source[0] == '/' || (ceph_image_parse(source, &image) && image.name[0] != '\0');
+}
+
+bool source_is_zvol(const char *source)
+{
+	return strncmp(source, ZVOL_PREFIX, strlen(ZVOL_PREFIX)) == 0 &&
+	       strstr(source, "/../") == NULL;
 }
 
 bool disk_path_is_device(const char *path)

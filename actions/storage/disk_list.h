@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "actions/storage/ceph.h"
 #include "proto/records/volume.h"
 
 #define DISKS_LEVEL 5
@@ -54,6 +55,7 @@ enum disk_kind {
 	DISK_FILE = 0,
 	DISK_LVM = 1,
 	DISK_DEVICE = 2, /* any other block device; never created, renamed or removed */
+	DISK_POOLED = 3, /* a volume of ZFS or Ceph; their other disks count as devices */
 	DISK_KINDS
 };
 
@@ -76,6 +78,7 @@ struct disk_copy {
 	bool allocate; /* the target file reserves all its space */
 	bool filled;   /* QEMU allocates all of a thin target, also the zeros */
 	bool shares;   /* The target shares the source's blocks, so nothing is copied. */
+	bool adopts;   /* The target is the source, which becomes a volume. */
 	bool padded;   /* The source is a copy of a DRBD volume, and is larger than `size_bytes`. */
 	/* Known after DISKS_INSPECT. Before that, the sizes are the plan's estimates or 0. */
 	bool verbatim; /* the file is copied, and not the disk that the guest sees in it */
@@ -157,6 +160,9 @@ void disk_kept_name(const char *path, const char *tag, char out[DISK_KEPT_PATH_S
 bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);
 
 const char *disk_file_name(const char *path);
+/* Whether it can be the source of a guest's own disk: an absolute path or an image of Ceph. */
+bool disk_source_is_legal(const char *source);
+bool source_is_zvol(const char *source);
 bool disk_path_is_device(const char *path);
 bool disk_path_is_below(const char *path, const char *folder);
 

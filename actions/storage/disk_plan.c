@@ -29,7 +29,7 @@ static const struct lvm_volume *locate(const struct engine_view *view, node_id n
                                        const char *path, struct disk_end *out)
 {
 	struct lvm_name name;
-	out->kind = disk_path_is_device(path) ? DISK_DEVICE : DISK_FILE;
+	out->kind = disk_path_is_device(path) || source_is_ceph(path) ? DISK_DEVICE : DISK_FILE;
 	COPY_TEXT(out->path, path);
 	if (out->kind == DISK_FILE || !lvm_name_from_path(path, &name) ||
 	    lvm_own_group(&(struct step_context){.view = view, .self = node}, name.group) == NULL)
@@ -61,6 +61,8 @@ static size_t fit(const struct storage_row *storage, const struct disk_end *end)
 {
 	struct lvm_name name;
 	size_t size = strlen(storage->path);
+	if (storage_is_pooled(storage))
+		return storage_driver(storage)->holds(storage, end->path);
 	if (end->kind == DISK_LVM)
 		return lvm_name_from_path(end->path, &name) &&
 		       strcmp(storage->group, name.group) == 0 &&
@@ -113,7 +115,7 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
 	COPY_TEXT(from->tag, volume.tag);
 	disk->id = disk_id_of(&volume);
 	from->kind = storage_driver(&storage)->disk_kind;
-	if (logical == NULL) /* A new volume is not reported yet. */
+	if (logical == NULL && from->kind == DISK_LVM) /* A new volume is not reported yet. */
 		COPY_TEXT(from->pool, storage.pool);
 	disk->allocate = from->kind == DISK_FILE && !from->qcow2 && !volume.sparse;
 	if (disk->size_bytes == 0 && !from->qcow2)
@@ -140,8 +142,7 @@ static int place_on_storage(const struct engine_view *view, const struct disk_re
 	struct storage_row storage;
 	if (!storage_find(view, request->storage, &storage, NULL))
 		return refuse_unknown_storage(view, request->storage, why);
-	if (storage_lacks(&storage, CAPABILITY_VOLUMES,
-	                  "it is only monitored: essaim storage list shows the others", why))
+	if (storage_awaits_upgrade(view, &storage, why))
 		return -EOPNOTSUPP;
 	bool on_stack = storage_has(&storage, CAPABILITY_REPLICATED_GROUP);
 	if (on_stack && view_level(view) < STACK_TARGET_LEVEL)
@@ -152,7 +153,7 @@ static int place_on_storage(const struct engine_view *view, const struct disk_re
 	                        .shared = storage.shared,
 	                        .on_stack = on_stack};
 	COPY_TEXT(to->storage, storage.name);
-	COPY_TEXT(to->pool, storage.pool);
+	COPY_TEXT(to->pool, to->kind == DISK_LVM ? storage.pool : "");
 	if (request->name != NULL && !volume_name_legal(request->name))
 		return REFUSE(-EINVAL, "'%s' cannot be the name of a volume: choose a shorter name",
 		              request->name);
@@ -190,7 +191,7 @@ json_t *disks_space(const struct engine_view *view, const struct disk_list *list
 	json_t *space = json_object();
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		const char *path = disk->to.path;
-		if (disk->shares)
+		if (disk->shares || disk->adopts)
 			continue;
 		if (storage_to_check(view, &disk->to, &storage))
 			COPY_TEXT(key, storage.name);
@@ -367,7 +368,7 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 	struct disk_copy disk = {0};
 	if (list->count == DISKS_MAX)
 		return REFUSE(-E2BIG, "one operation copies at most %d disks", DISKS_MAX);
-	if (request->path[0] != '/' ||
+	if (!disk_source_is_legal(request->path) ||
 	    strlen(request->path) + DISK_KEPT_SUFFIX_MAX >= DISK_PATH_SIZE)
 		return REFUSE(-ENAMETOOLONG, "'%s' must be an absolute path of at most %d bytes",
 		              request->path, DISK_PATH_SIZE - 1 - DISK_KEPT_SUFFIX_MAX);
@@ -396,6 +397,28 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 	}
 	list->disks[list->count++] = disk;
 	return 0;
+}
+
+int disks_adopt(const struct engine_view *view, struct disk_list *list, const char *source,
+                uint64_t size_bytes, struct step_why *why)
+{
+	struct disk_copy disk = {.adopts = true};
+	struct storage_row storage;
+	if (!disk_storage_of(view, list->source, source, &storage) || !storage_is_pooled(&storage))
+		return 0;
+	disks_describe_source(view, list->source, source, &disk);
+	if (disk.from.volume[0] != '\0')
+		return 0;
+	const struct disk_request request = {.storage = storage.name,
+	                                     .name = disk_file_name(source)};
+	int status = place_on_storage(view, &request, &disk, why);
+	if (status == 0 && list->count == DISKS_MAX)
+		return REFUSE(-E2BIG, "one operation copies at most %d disks", DISKS_MAX);
+	disk.id = 0;
+	disk.size_bytes = size_bytes;
+	if (status == 0)
+		list->disks[list->count++] = disk;
+	return status;
 }
 
 static bool last_target_is_taken(const struct plan_context *context, const struct disk_list *list)

@@ -36,8 +36,11 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
                            struct disk_copy *disk);
 int disks_add(const struct engine_view *view, struct disk_list *list,
               const struct disk_request *request, struct step_why *why);
-/* The same for a generated name. Outside of the declared storages, only the host knows whether that
- * is free. */
+/* Adds a disk that becomes a volume in place, if it is in a pool and is none yet. */
+int disks_adopt(const struct engine_view *view, struct disk_list *list, const char *source,
+                uint64_t size_bytes, struct step_why *why);
+/* As disks_add, for a generated name. Outside of the declared storages, only the host knows whether
+ * that is free. */
 int disks_add_free(const struct plan_context *context, struct disk_list *list,
                    const struct disk_request *request, struct step_why *why);
 /*

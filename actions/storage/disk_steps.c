@@ -177,7 +177,8 @@ enum step_verdict disks_folders_ready(CONTEXT, const struct disk_list *disks, bo
 	struct storage_row storage;
 	for (uint32_t i = 0; i < disks->count; i++) {
 		const struct disk_end *end = targets ? &disks->disks[i].to : &disks->disks[i].from;
-		if (end->kind != DISK_FILE || end->storage[0] == '\0' ||
+		if ((end->kind != DISK_FILE && end->kind != DISK_POOLED) ||
+		    end->storage[0] == '\0' ||
 		    !storage_find(context->view, end->storage, &storage, NULL) ||
 		    !storage_on(&storage, context->self))
 			continue;
@@ -307,7 +308,7 @@ bool disks_is_empty(const struct step_context *context, const struct disk_list *
 	char zeroed[DISKS_MAX + 1] = "";
 	memo_get(context->memo, "disks_zeroed", zeroed, sizeof zeroed);
 	const struct disk_copy *disk = &disks->disks[index];
-	return disk_is_thin(disk) && (disk->to.kind == DISK_FILE || zeroed[index] == COPY_ZEROED);
+	return disk_is_thin(disk) && (disk->to.kind != DISK_LVM || zeroed[index] == COPY_ZEROED);
 }
 
 JUDGE(disks_removed)

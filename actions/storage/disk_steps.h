@@ -30,7 +30,7 @@ bool disks_is_empty(const struct step_context *context, const struct disk_list *
                     uint32_t index);
 /* Builds `essaim-copy WORD`. */
 bool disks_call(const struct disk_list *disks, const char *word, struct command_line *out);
-/* STEP_WAIT while a declared folder of the sources or targets is not mounted on this node. */
+/* STEP_WAIT while a declared folder or pool of the sources or targets is not ready on this node. */
 enum step_verdict disks_folders_ready(CONTEXT, const struct disk_list *disks, bool targets,
                                       struct step_why *why);
 /* A verb's `far_end` for the names that begin with "disk ". */

@@ -1,4 +1,5 @@
 actions_sources += files(
+  'ceph.c',
   'dir_probe.c',
   'disk_kept.c',
   'disk_list.c',
@@ -11,6 +12,8 @@ actions_sources += files(
   'drivers/lvm.c',
   'drivers/lvm_thin.c',
   'drivers/nfs.c',
+  'drivers/pool.c',
+  'drivers/rbd.c',
   'drivers/zfs.c',
   'files_room.c',
   'lvm_calls.c',
@@ -21,6 +24,7 @@ actions_sources += files(
   'storage_rows.c',
   'storage_seen.c',
   'verb_storage.c',
+  'verb_storage_access.c',
   'verb_volume.c',
   'verb_volume_adopt.c',
   'verb_volume_copy.c',

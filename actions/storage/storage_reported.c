@@ -65,7 +65,7 @@ struct storage_seen storage_reported(const struct engine_view *view, node_id nod
 	struct storage_evidence evidence = {.dir = files_folder(&there, storage->name),
 	                                    .lvm = reported_head(view, node)};
 	struct storage_seen seen;
-	if (evidence.lvm != NULL && storage->pool[0] != '\0') {
+	if (evidence.lvm != NULL && storage->group[0] != '\0' && storage->pool[0] != '\0') {
 		evidence.pool = logical_volume_reported(view, node, storage->group, storage->pool);
 		evidence.pools_known =
 		    evidence.pool != NULL || reports_all_volumes(view, node, evidence.lvm);

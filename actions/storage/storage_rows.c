@@ -88,7 +88,7 @@ static const struct place {
 	{"resource", "a DRBD resource, such as --resource r0", storage_has_source, PLACE(source)},
 	{"on", "the LVM storage that will hold the copies, such as --on fast", storage_has_source, PLACE(source)},
 	{"vg", "a volume group, such as --vg vg0", storage_has_group, PLACE(group)},
-	{"pool", "a pool, such as --pool thin (zfs: --pool tank/vm)", storage_has_pool, PLACE(pool)},
+	{"pool", "a pool, such as --pool thin (zfs: --pool tank/vm; rbd: --pool vms)", storage_has_pool, PLACE(pool)},
 #undef PLACE
 };
 
@@ -123,7 +123,7 @@ static int take_type(const char *text, struct storage_row *out, struct step_why 
 {
 	if (storage_type_parse(text, &out->type))
 		return 0;
-	verdict_why(why, STEP_FAILED, "'%.40s' is not a storage type: use dir, nfs, zfs, drbd, lvm, lvm-thin or drbd-lvm", text);
+	verdict_why(why, STEP_FAILED, "'%.40s' is not a storage type: use dir, nfs, zfs, rbd, drbd, lvm, lvm-thin or drbd-lvm", text);
 	return -EINVAL;
 }
 
@@ -132,6 +132,21 @@ static int take_shared(const struct arguments *arguments, struct storage_row *ou
 	out->shared = !storage_has(out, CAPABILITY_LOCAL) || arguments_get(arguments, "shared") != NULL;
 	return out->shared && storage_lacks(out, CAPABILITY_SHARED, "it cannot be shared: using a pool from two nodes at "
 	                                    "once corrupts it", why) ? -EINVAL : 0;
+}
+
+static int refuse_other_options(const struct arguments *arguments, const struct storage_row *row, struct step_why *why)
+{
+	static const char *const options[][3] = {{"network", "port", "drbd"}, {"monitors", "user", "rbd"}};
+	const char *own = storage_driver(row)->options;
+	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+		const char *const *pair = options[i];
+		if ((arguments_get(arguments, pair[0]) == NULL && arguments_get(arguments, pair[1]) == NULL) ||
+		    (own != NULL && strstr(own, pair[0]) != NULL))
+			continue;
+		verdict_why(why, STEP_FAILED, "--%s and --%s are for storages of type %s", pair[0], pair[1], pair[2]);
+		return -EINVAL;
+	}
+	return 0;
 }
 
 int storage_row_from(const struct engine_view *view, const struct arguments *arguments, struct storage_row *out,
@@ -152,12 +167,10 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 		r = take_shared(arguments, out, why);
 	if (r == 0 && nodes != NULL)
 		r = storage_take_nodes(view, nodes, out, why);
-	if (r == 0 && storage_driver(out)->configure != NULL) {
+	if (r == 0)
+		r = refuse_other_options(arguments, out, why);
+	if (r == 0 && storage_driver(out)->configure != NULL)
 		r = storage_driver(out)->configure(view, arguments, out, why);
-	} else if (r == 0 && (arguments_get(arguments, "network") != NULL || arguments_get(arguments, "port") != NULL)) {
-		verdict_why(why, STEP_FAILED, "--network and --port are for storages of type drbd");
-		r = -EINVAL;
-	}
 	if (r == 0 && !storage_row_legal(out)) {
 		verdict_why(why, STEP_FAILED, "the storage's location is not valid: a path must be absolute, "
 		            "without '..' or a trailing '/'; an NFS source must be SERVER:/EXPORT; groups, pools "
@@ -190,6 +203,8 @@ bool storage_same_place(const struct storage_row *a, const struct storage_row *b
 {
 	if (storage_has(a, CAPABILITY_REPLICATED_VOLUMES)) /* several may keep their copies on one storage */
 		return false;
+	if (storage_has(a, CAPABILITY_NETWORK) || storage_has(b, CAPABILITY_NETWORK)) /* A source names only the pool. */
+		return storage_driver(a) == storage_driver(b) && strcmp(a->pool, b->pool) == 0;
 	return nodes_meet(a, b) && strcmp(a->path, b->path) == 0 && strcmp(a->group, b->group) == 0 &&
 	       strcmp(a->pool, b->pool) == 0;
 }

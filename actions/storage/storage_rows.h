@@ -36,6 +36,16 @@ int storage_holds_copies(const struct engine_view *view, const char *name, node_
 int storage_mirrors_allow(const struct engine_view *view, const char *name, const struct storage_row *changed,
                           struct step_why *why);
 
+/* ---- verb_storage_access.c; an int is 0, or -errno with the reason ---- */
+
+/* Takes --monitors and the key, which may be empty. */
+int storage_take_access(const struct arguments *arguments, struct bytes key, struct storage_row *row, struct step_why *why);
+/* If one of them is given, selects the verb's revised steps and a host for them. */
+int storage_plan_access(const struct plan_context *context, const struct storage_row *row, struct operation_plan *out,
+                        struct step_why *why);
+struct bytes storage_given_key(const struct step_context *context);
+extern const struct verb_step storage_access_step;
+
 /* One change of a storage's row; false: no room. `row` NULL: it is deleted. */
 bool storage_change(struct verb_changes *changes, const char *name, const struct storage_row *row,
                     uint64_t expected);

@@ -44,7 +44,8 @@ static int plan_marking(const struct plan_context *context, const struct storage
 		verdict_why(why, STEP_FAILED, "its path is too long");
 		return -E2BIG;
 	}
-	return plan_common(row->name, out);
+	int r = storage_plan_access(context, row, out, why);
+	return r < 0 ? r : plan_common(row->name, out);
 }
 
 /* ---- add ---- */
@@ -75,6 +76,8 @@ static int plan_add(const struct plan_context *context, struct operation_plan *o
 	struct storage_row row = {0};
 	int r = storage_row_from(context->view, context->arguments, &row, why);
 	if (r == 0)
+		r = storage_take_access(context->arguments, context->blob, &row, why);
+	if (r == 0)
 		r = storage_may_add(context->view, &row, why);
 	if (r == 0)
 		r = attachments_refuse_storage(context->view, &row, why);
@@ -93,6 +96,7 @@ static bool rows_add(const struct step_context *context, enum operation_state st
 	if (state != OPERATION_DONE)
 		return true;
 	if (storage_row_from(context->view, &context->operation->arguments, &row, why) < 0 ||
+	    storage_take_access(&context->operation->arguments, storage_given_key(context), &row, why) < 0 ||
 	    storage_may_add(context->view, &row, why) < 0)
 		return false;
 	storage_marked_id(context, &row.id);
@@ -102,15 +106,15 @@ static bool rows_add(const struct step_context *context, enum operation_state st
 /* ---- set ---- */
 
 /* The row as it is to be. */
-static int changed(const struct engine_view *view, const struct arguments *arguments, struct storage_row *row,
-                   uint64_t *version, struct step_why *why)
+static int changed(const struct engine_view *view, const struct arguments *arguments, struct bytes key,
+                   struct storage_row *row, uint64_t *version, struct step_why *why)
 {
 	const char *name = arguments_get(arguments, "name"), *nodes = arguments_get(arguments, "nodes");
 	const char *shared = arguments_get(arguments, "shared");
 	if (!storage_find(view, name, row, version))
 		return refuse_unknown_storage(view, name, why);
-	if (nodes == NULL && shared == NULL) {
-		verdict_why(why, STEP_FAILED, "nothing to change: give --nodes, --shared or --network");
+	if (nodes == NULL && shared == NULL && key.size == 0 && arguments_get(arguments, "monitors") == NULL) {
+		verdict_why(why, STEP_FAILED, "nothing to change: give --nodes, --shared, --network, --monitors or --key-file");
 		return -EINVAL;
 	}
 	if (shared != NULL && strcmp(shared, "yes") != 0 && strcmp(shared, "no") != 0) {
@@ -124,6 +128,8 @@ static int changed(const struct engine_view *view, const struct arguments *argum
 	if (shared != NULL)
 		row->shared = strcmp(shared, "yes") == 0;
 	int r = nodes == NULL ? 0 : storage_take_nodes(view, nodes, row, why);
+	if (r == 0)
+		r = storage_take_access(arguments, key, row, why);
 	if (r == 0 && storage_driver(row)->check != NULL)
 		r = storage_driver(row)->check(view, row, why);
 	return r < 0 ? r : storage_mirrors_allow(view, name, row, why);
@@ -169,7 +175,7 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 {
 	struct storage_row row = {0}, before;
 	uint64_t version;
-	int r = changed(context->view, context->arguments, &row, &version, why);
+	int r = changed(context->view, context->arguments, context->blob, &row, &version, why);
 	if (r == 0)
 		r = places_allow(context->view, &row, why);
 	if (r == 0)
@@ -191,7 +197,7 @@ static bool rows_set(const struct step_context *context, enum operation_state st
 	uint64_t version;
 	if (state != OPERATION_DONE)
 		return true;
-	if (changed(context->view, &context->operation->arguments, &row, &version, why) < 0 ||
+	if (changed(context->view, &context->operation->arguments, storage_given_key(context), &row, &version, why) < 0 ||
 	    places_allow(context->view, &row, why) < 0 || volumes_allow(context->view, &row, why) < 0)
 		return false;
 	return storage_change(out, row.name, &row, version);
@@ -291,7 +297,7 @@ static bool rows_remove(const struct step_context *context, enum operation_state
 
 static const struct verb_argument add_arguments[] = {
 	{"name", ARGUMENT_NAME, true, "its name for all nodes"},
-	{"type", ARGUMENT_TEXT, true, "dir, nfs, zfs, lvm, lvm-thin, drbd or drbd-lvm"},
+	{"type", ARGUMENT_TEXT, true, "dir, nfs, zfs, rbd, lvm, lvm-thin, drbd or drbd-lvm"},
 	{"path", ARGUMENT_TEXT, false, "dir, nfs: the folder"},
 	{"source", ARGUMENT_TEXT, false, "nfs: SERVER:/EXPORT"},
 	{"resource", ARGUMENT_TEXT, false, "drbd-lvm: DRBD's resource"},
@@ -299,7 +305,9 @@ static const struct verb_argument add_arguments[] = {
 	{"network", ARGUMENT_TEXT, false, "drbd: the replication network"},
 	{"port", ARGUMENT_TEXT, false, "drbd: the first TCP port"},
 	{"vg", ARGUMENT_TEXT, false, "lvm, lvm-thin, drbd-lvm: the volume group"},
-	{"pool", ARGUMENT_TEXT, false, "lvm-thin: the thin pool; zfs: the dataset"},
+	{"pool", ARGUMENT_TEXT, false, "lvm-thin: the thin pool; zfs: the dataset; rbd: Ceph's pool"},
+	{"monitors", ARGUMENT_TEXT, false, "rbd: Ceph's monitors"},
+	{"user", ARGUMENT_TEXT, false, "rbd: the name of the Ceph client"},
 	{"nodes", ARGUMENT_TEXT, false, "names with commas; else all"},
 	{"shared", ARGUMENT_FLAG, false, "one thing that all its nodes reach"},
 	{"adopt", ARGUMENT_FLAG, false, "take over a marker that is there"},
@@ -310,6 +318,7 @@ static const struct verb_argument set_arguments[] = {
 	{"nodes", ARGUMENT_TEXT, false, "names with commas, or all"},
 	{"shared", ARGUMENT_TEXT, false, "yes or no"},
 	{"network", ARGUMENT_TEXT, false, "drbd: the new replication network, or cluster"},
+	{"monitors", ARGUMENT_TEXT, false, "rbd: Ceph's monitors"},
 };
 
 static const struct verb_argument remove_arguments[] = {{"name", ARGUMENT_NAME, true, "its name"}};
@@ -317,16 +326,21 @@ static const struct verb_argument remove_arguments[] = {{"name", ARGUMENT_NAME, 
 #define ARGUMENTS(list) .arguments = list, .argument_count = sizeof list / sizeof list[0]
 #define DEADLINE (120 * SECOND)
 
+#define WITH_ACCESS(name) {.noun = "storage", .verb = #name, .steps = &storage_access_step, .step_count = 1, \
+                           .rows = rows_##name, .deadline = DEADLINE}
+
+static const struct verb add_with_access = WITH_ACCESS(add), set_with_access = WITH_ACCESS(set);
+
 const struct verb verb_storage_add = {
 	.noun = "storage", .verb = "add", .help = "declare a storage, once for all nodes",
 	ARGUMENTS(add_arguments), .steps = storage_mark_steps, .step_count = STORAGE_MARK_STEPS,
-	.plan = plan_add, .rows = rows_add, .deadline = DEADLINE,
+	.plan = plan_add, .rows = rows_add, .deadline = DEADLINE, .revised = &add_with_access,
 };
 
 const struct verb verb_storage_set = {
 	.noun = "storage", .verb = "set", .help = "change on which nodes a storage is, or whether it is shared",
 	ARGUMENTS(set_arguments), .steps = storage_mark_steps, .step_count = STORAGE_MARK_STEPS,
-	.plan = plan_set, .rows = rows_set, .deadline = DEADLINE,
+	.plan = plan_set, .rows = rows_set, .deadline = DEADLINE, .revised = &set_with_access,
 };
 
 const struct verb verb_storage_remove = {

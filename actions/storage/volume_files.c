@@ -1,5 +1,6 @@
 /*
- * volume_files.c: the volumes' steps on the files of a folder, by essaim-files (programs.h has its words).
+ * volume_files.c: the volumes' steps on the files of a folder, by essaim-files (programs.h has its words), and on
+ * the volumes of a pool, by `essaim-copy pool`, which has the same words.
  */
 #include <stdio.h>
 #include <string.h>
@@ -73,7 +74,7 @@ CHECK(volume_storage)
 	struct storage_row row;
 	if (!memo_get(context->memo, "storage", storage, sizeof storage) || !storage_find(context->view, storage, &row, NULL))
 		return verdict_why(why, STEP_FAILED, "its storage is no longer declared");
-	return storage_has(&row, CAPABILITY_FILES) ? folder_there(context, &row, why) : volume_stack_ready(context, storage, why);
+	return storage_driver(&row)->probe != NULL ? folder_there(context, &row, why) : volume_stack_ready(context, storage, why);
 }
 
 /* Where the last line before *end begins, without the blanks around it. */
@@ -108,19 +109,34 @@ enum step_verdict volume_failed(const struct command_result *result, struct step
 
 CHECK(files_only)
 {
-	return volume_memo_is(context, "kind", "files") ? STEP_OK : STEP_SKIP;
+	return volume_memo_is(context, "kind", "files") || volume_memo_is(context, "kind", POOL_STEPS) ? STEP_OK : STEP_SKIP;
+}
+
+/* Tags prove whose a volume of a pool is. */
+static void begin_in_pool(CONTEXT, struct command_line *out)
+{
+	char own[VOLUME_TAG_MAX + 1], recorded[VOLUME_TAG_MAX + 1] = "";
+	volume_tag(context->operation, own);
+	memo_get(context->memo, "tag", recorded, sizeof recorded);
+	out->program = PROGRAM_POOL;
+	command_word(out, "pool");
+	say(out->input, sizeof out->input, "{\"own\":\"%s\",\"recorded\":\"%s\"}", own, recorded);
+	out->input_size = (uint32_t)strlen(out->input);
 }
 
 static bool begin(CONTEXT, const char *word, const char *name, struct command_line *out)
 {
-	char path[DEVICE_PATH_MAX + 1] = "", volume[VOLUME_TITLE_MAX + 1] = "";
+	char path[DISK_PATH_SIZE] = "", volume[VOLUME_TITLE_MAX + 1] = "";
+	bool in_pool = volume_memo_is(context, "kind", POOL_STEPS);
 	out->program = PROGRAM_FILE;
+	if (in_pool)
+		begin_in_pool(context, out);
 	memo_get(context->memo, "path", path, sizeof path);
 	memo_get(context->memo, name, volume, sizeof volume);
 	command_word(out, "%s", word);
 	command_word(out, "%s", path);
 	command_word(out, "%s", volume);
-	return path[0] == '/' && volume[0] != '\0';
+	return (in_pool || path[0] == '/') && volume[0] != '\0';
 }
 
 static bool with_operation(CONTEXT, const char *word, const char *name, struct command_line *out)
@@ -148,6 +164,8 @@ JUDGE(files_done)
 	                                            [FILE_IN_USE] = CAUSE_IN_USE, [FILE_NO_ROOM] = CAUSE_NO_SPACE};
 	if (result->end != COMMAND_EXITED)
 		return volume_failed(result, why, STEP_UNCERTAIN);
+	if (helper_refused(result->code))
+		return volume_failed(result, why, STEP_FAILED);
 	switch ((enum file_exit)result->code) {
 	case FILE_DONE:
 		return STEP_OK;
@@ -225,7 +243,7 @@ JUDGE(files_looked)
 	if (!read_state(result, &seen))
 		return volume_failed(result, why, STEP_FAILED);
 	if (!seen.there)
-		return verdict_cause(why, STEP_FAILED, CAUSE_MISSING, "the volume's file is missing: it was removed or renamed outside essaim. " FORGET_ADVICE);
+		return verdict_cause(why, STEP_FAILED, CAUSE_MISSING, "the volume is missing: it was removed or renamed outside essaim. " FORGET_ADVICE);
 	snprintf(text, sizeof text, "%llu", (unsigned long long)seen.inode);
 	memo_set(context->memo, "inode", text);
 	return STEP_OK;

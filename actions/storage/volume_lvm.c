@@ -106,7 +106,7 @@ static bool read_words(CONTEXT, struct words *w, struct step_why *why)
 
 CHECK(lvm_only)
 {
-	return volume_memo_is(context, "kind", "files") ? STEP_SKIP : STEP_OK;
+	return files_only(context, why) == STEP_OK ? STEP_SKIP : STEP_OK;
 }
 
 /* ---- what the tool says of one volume ---- */

@@ -41,6 +41,12 @@ static int name_fits(const struct storage_row *storage, const char *name, struct
 		            name, VOLUME_TITLE_MAX);
 		return -EINVAL;
 	}
+	const char *illegal = storage_driver(storage)->illegal_letters;
+	if (illegal != NULL && name[strcspn(name, illegal)] != '\0') {
+		verdict_why(why, STEP_FAILED, "the name of a volume on '%s' cannot contain '%c': choose another name than '%s'",
+		            storage->name, name[strcspn(name, illegal)], name);
+		return -EINVAL;
+	}
 	if (storage_has(storage, CAPABILITY_LOGICAL) && lvm_name_check(name, &error) < 0) {
 		verdict_why(why, STEP_FAILED, "%.400s", error.text);
 		return -EINVAL;
@@ -181,7 +187,7 @@ static int take_storage(const struct plan_context *context, struct volume_place 
 		verdict_why(why, STEP_FAILED, "operation %llu is removing its storage: essaim op show %llu", number, number);
 		return -EBUSY;
 	}
-	return storage_lacks(&out->storage, CAPABILITY_VOLUMES, "it is only monitored", why) ? -EOPNOTSUPP : 0;
+	return storage_awaits_upgrade(context->view, &out->storage, why) ? -EOPNOTSUPP : 0;
 }
 
 static int take_node(const struct plan_context *context, struct volume_place *out, struct step_why *why)
@@ -299,11 +305,12 @@ static bool tell_steps(const struct volume_place *place, const char *also, uint6
 {
 	const struct storage_row *s = &place->storage;
 	bool thin = storage_has(s, CAPABILITY_THIN), group = storage_has(s, CAPABILITY_LOGICAL);
-	char text[24];
+	char text[24], where[DISK_PATH_SIZE];
 	snprintf(text, sizeof text, "%llu", (unsigned long long)size);
+	storage_place(s, where);
 	return memo_set(memo, "kind", storage_driver(s)->steps) && memo_set(memo, "storage", s->name) &&
-	       memo_set(memo, group ? "group" : "path", group ? s->group : s->path) &&
-	       (!thin || memo_set(memo, "pool", s->pool)) && memo_set(memo, "name", place->volume.name) &&
+	       memo_set(memo, group ? "group" : "path", group ? s->group : where) &&
+	       (!thin || !group || memo_set(memo, "pool", s->pool)) && memo_set(memo, "name", place->volume.name) &&
 	       (place->volume.tag[0] == '\0' || memo_set(memo, "tag", place->volume.tag)) &&
 	       (!place->volume.sparse || memo_set(memo, "sparse", "yes")) && memo_set(memo, "size", text) &&
 	       (also == NULL || memo_set(memo, "new", also));

@@ -3,7 +3,7 @@
  *
  *     STORAGE/NAME, --node --volume_place_*--> storage, node, row --volume_plan--> target, locks, memo
  *
- * The memo: kind=files|lvm|thin, path= or group= (and pool=), name=, tag=, size=; new= is the name that a
+ * The memo: kind=files|pool|lvm|thin, path= or group= (and pool=), name=, tag=, size=; new= is the name that a
  * renamed volume or a snapshot gets. Steps read nothing else, so they do the same after any crash.
  */
 #ifndef ESSAIM_VOLUME_PLAN_H

@@ -35,7 +35,7 @@ JUDGE(resize_extended)
 {
 	struct volume_place place;
 	struct volume_hosts hosts;
-	enum step_verdict verdict = volume_memo_is(context, "kind", "files")
+	enum step_verdict verdict = files_only(context, why) == STEP_OK
 	                                ? files_done(context, result, why)
 	                                : lvm_made(context, result, why);
 	if (verdict != STEP_OK || !volume_place_here(context, &place))

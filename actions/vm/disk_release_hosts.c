@@ -79,6 +79,8 @@ static int ask_users(const struct host_check *s, uint32_t from, uint32_t to, str
 bool host_has_another_disk(const struct host_check *s, const char *path, const char *their_path)
 {
 	struct bytes ours, theirs;
+	if (!disk_source_is_legal(path) || source_is_ceph(path))
+		return strcmp(path, their_path) != 0;
 	int here = preflight_identify(s->context, s->release->node, path, &ours),
 	    there = preflight_identify(s->context, s->host.id, their_path, &theirs);
 	if (here == -EPROTO) /* Hosts are evacuated during a rolling upgrade. */
@@ -106,7 +108,7 @@ static bool names_disk(void *context, const struct engine_member *node, const st
 	if (search->except != NULL && strcmp(search->except, uuid) == 0)
 		return false;
 	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
-		if (need.kind != NEED_DISK ||
+		if (!vm_need_is_disk(&need) ||
 		    disk_hash(need.source, 0) != disk_hash(search->path, 0))
 			continue;
 		verdict_cause(search->check->why, STEP_FAILED, CAUSE_IN_USE,

@@ -111,6 +111,9 @@ static bool can_share(const struct plan_context *context, const struct disk_list
 		       from->pool[0] != '\0' && strcmp(storage.source, from->storage) == 0;
 	if (from->kind == DISK_DEVICE)
 		return replica_shares(context->view, list, disk, why);
+	if (from->kind == DISK_POOLED)
+		return strcmp(from->storage, to->storage) == 0 ||
+		       OBJECT("it is on another storage");
 	if (from->kind == DISK_FILE && to->kind == DISK_FILE)
 		return files_share(context, list->source, disk, why);
 	return in_one_pool(from, to, why);

@@ -43,7 +43,7 @@ static bool is_writer(void *context, const struct engine_member *node, const str
 	    (vm_uuid_equal(&vm->uuid, s->reader) && node->id == s->node))
 		return false;
 	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
-		if (need.kind != NEED_DISK ||
+		if (!vm_need_is_disk(&need) ||
 		    (need.flags & (NEED_BACKING | NEED_READONLY | NEED_HISTORY)) ||
 		    !is_same_disk(s, node->id, vm, need.source))
 			continue;

@@ -141,7 +141,8 @@ static CHECK(has_image)
 
 static BUILD(write_image)
 {
-	char place[DEVICE_PATH_MAX + 1] = "", name[VOLUME_TITLE_MAX + 1];
+	char place[NAME_MAX_SIZE + 1], name[VOLUME_TITLE_MAX + 1], source[VM_PATH_MAX + 1];
+	struct storage_row storage;
 	if (step_argument(context, "template") == NULL) {
 		command_word(out, "image");
 		command_word(out, "%s", step_argument(context, "image"));
@@ -150,15 +151,11 @@ static BUILD(write_image)
 		return false;
 	}
 	out->program = PROGRAM_VIRT_IMAGE;
-	if (!memo_get(context->memo, "name", name, sizeof name))
+	if (!memo_get(context->memo, "name", name, sizeof name) || !memo_get(context->memo, "storage", place, sizeof place) ||
+	    !storage_find(context->view, place, &storage, NULL) || !storage_volume_path(&storage, name, source, sizeof source))
 		return false;
-	if (volume_memo_is(context, "kind", "drbd") && memo_get(context->memo, "storage", place, sizeof place))
-		command_word(out, STORAGE_DRBD_LINKS "/%s/%s", place, name);
-	else if (memo_get(context->memo, "path", place, sizeof place))
-		command_word(out, "%s/%s" FILE_VOLUME_SUFFIX, place, name);
-	else if (memo_get(context->memo, "group", place, sizeof place))
-		command_word(out, "/dev/%s/%s", place, name);
-	return place[0] != '\0';
+	command_word(out, "%s", source);
+	return true;
 }
 
 /* However much was written, it goes with the volume when the steps before are undone. */

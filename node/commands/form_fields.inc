@@ -158,6 +158,7 @@ PLAIN("without_state", "No firmware state"),
 {"all", "backup run", "plain", "All guests"},
 PLAIN("as", "Name of a copy"), PLAIN("at", "Time"), PLAIN("create", "New repository"),
 PLAIN("incremental", "Changes only"), PLAIN("label", "Label"), PLAIN("location", "Location"),
+PLAIN("monitors", "Monitors"), PLAIN("ceph_key", "Ceph key"),
 PLAIN("owner", "Former cluster"), PLAIN("s3_key", "S3 access key"), PLAIN("s3_password", "S3 secret key"),
 PLAIN("stop", "Container stop"),
 

@@ -153,7 +153,8 @@ bool command_can_be_job(const struct command_row *command, const json_t *args, c
 		snprintf(reason, size, "nobody would see the result of --dry-run");
 	else if (is_given(json_object_get(args, "without_master")))
 		snprintf(reason, size, "the master runs jobs, so --without-master cannot apply");
-	else if (command_has_cli_only(command, args) && !selects_several)
+	else if ((command_has_cli_only(command, args) && !selects_several) ||
+	         json_object_get(args, "ceph_key") != NULL)
 		snprintf(reason, size, "it needs a file of the caller");
 	else if (command->has_procedure && operation_procedure_key(args) != NULL)
 		snprintf(reason, size, "--%s needs an answer from the machine's host first",
@@ -181,7 +182,7 @@ json_t *operation_arguments(const json_t *args)
 	const char *key;
 	json_object_foreach((json_t *)args, key, value)
 	{
-		if (is_listed("detach,dry_run,definition,promised,timeout_ms", key) ||
+		if (is_listed("detach,dry_run,definition,ceph_key,promised,timeout_ms", key) ||
 		    json_is_false(value) || json_is_null(value))
 			continue;
 		if (json_is_true(value))
@@ -197,10 +198,11 @@ json_t *operation_arguments(const json_t *args)
 
 json_t *operation_request(const char *noun, const char *verb, const json_t *args)
 {
+	json_t *key = json_object_get(args, "ceph_key");
 	return json_pack("{s:s, s:s, s:o, s:b, s:O*, s:O*}", "noun", noun, "verb", verb,
 	                 "arguments", operation_arguments(args), "dry_run",
 	                 json_is_true(json_object_get(args, "dry_run")), "blob",
-	                 json_object_get(args, "definition"), "promised",
+	                 key != NULL ? key : json_object_get(args, "definition"), "promised",
 	                 json_object_get(args, "promised"));
 }
 

@@ -798,7 +798,7 @@ Storage:
   properties:
     name: {type: string}
     id: {type: string}
-    type: {type: string, enum: [dir, nfs, zfs, lvm, lvm-thin, drbd, drbd-lvm]}
+    type: {type: string, enum: [dir, nfs, zfs, rbd, lvm, lvm-thin, drbd, drbd-lvm]}
     shared: {type: boolean}
     path: {type: string}
     source: {type: string}
@@ -806,6 +806,8 @@ Storage:
     pool: {type: string}
     network: {type: string}
     port: {type: integer}
+    monitors: {type: string}
+    user: {type: string}
     capabilities: {type: array, items: {type: string}}
     all_nodes: {type: boolean}
     nodes: {type: array, items: {type: string}}

@@ -61,7 +61,7 @@ static json_t *parameter_json(const struct command_row *c, const struct paramete
 	                 parameter_choices(p), "default", parameter_default(p), "is_node", is_node,
 	                 "secret",
 	                 strstr(p->key, "password") != NULL || strcmp(p->key, "token") == 0 ||
-	                     strcmp(p->key, "link") == 0);
+	                     strcmp(p->key, "link") == 0 || strcmp(p->key, "ceph_key") == 0);
 }
 
 static bool job_takes(const struct command_row *c, const char *key)

@@ -8,7 +8,8 @@ essaim_hand = executable('essaim-hand', 'group_signal.c', 'watchdog_device.c',
   c_args: strict, dependencies: hand,
   install: true, install_dir: libexec)
 # Its helpers: programs of their own, one process a job.
-hand_common = declare_dependency(link_with: static_library('essaim-hand-common', 'common/child.c', c_args: strict))
+hand_common = declare_dependency(link_with: static_library('essaim-hand-common', 'common/child.c',
+  'ceph/access.c', 'ceph/client.c', '../runner/stream_request.c', c_args: strict, dependencies: [actions, proto, jansson]))
 files_sources = files(
   'files/contents.c',
   'files/folder.c',
@@ -98,6 +99,10 @@ copy_sources = files(
   'volume/device.c',
   'volume/file.c',
   'volume/logical.c',
+  'volume/pool.c',
+  'volume/pool_words.c',
+  'volume/rbd.c',
+  'volume/zvol.c',
 )
 subdir('virt/edit')
 subdir('import')
@@ -128,6 +133,7 @@ lxc_sources = files(
   'lxc/main.c',
   'lxc/moves.c',
   'lxc/old_root.c',
+  'lxc/rbd_device.c',
   'lxc/run_state.c',
   'lxc/service.c',
   'lxc/session.c',
@@ -163,6 +169,7 @@ virt_sources = files(
   'virt/addresses.c',
   'virt/block_resize.c',
   'virt/cd_drives.c',
+  'virt/ceph_secrets.c',
   'virt/compose.c',
   'virt/describe.c',
   'virt/domain.c',
@@ -192,6 +199,7 @@ virt_sources = files(
   'virt/screens.c',
   'virt/state/state.c',
   'virt/state/state_mirror.c',
+  'virt/state/state_pool.c',
   'virt/state/state_slots.c',
   'virt/stop_cause.c',
   'virt/usage.c',
@@ -240,9 +248,11 @@ backup_sources = files(
   'volume/device.c',
   'volume/file.c',
   'volume/logical.c',
+  'volume/pool.c',
+  'volume/rbd.c',
+  'volume/zvol.c',
   'lxc/definition.c',
   '../random_bytes.c',
-  '../runner/stream_request.c',
 )
 backup_dependencies = [hand_common, actions, proto, fuse, jansson, libarchive, libnbd, xxhash, threads]
 backup = declare_dependency(dependencies: backup_dependencies,
@@ -252,7 +262,6 @@ backup = declare_dependency(dependencies: backup_dependencies,
 essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources, channel_sources,
   c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
 essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/fusermount.c', 'restic/main.c',
-  '../runner/stream_request.c',
   c_args: strict, dependencies: [hand_common, jansson], install: true, install_dir: libexec)
 essaim_guest_files = executable('essaim-guest-files', 'guest_files/ext4.c', 'guest_files/extract.c', 'guest_files/layout.c',
   'guest_files/main.c', 'guest_files/ntfs.c', 'guest_files/paths.c',

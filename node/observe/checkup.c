@@ -164,7 +164,7 @@ static void add_own(void *context, const struct storages_node *node, const struc
 	struct patient_storage *s = &own->list[own->count++];
 	memcpy(s->name, own->row->name, sizeof s->name);
 	s->state = seen->state;
-	s->folder_size = storage_has(own->row, CAPABILITY_FILES) ? seen->size : 0;
+	s->folder_size = storage_has(own->row, CAPABILITY_FILES) || storage_is_pooled(own->row) ? seen->size : 0;
 	s->free = seen->free;
 }
 

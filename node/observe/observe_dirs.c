@@ -1,16 +1,18 @@
 /*
- * Folders, NFS mounts and ZFS pools that are declared for this node, looked at one after the other, by the hand.
+ * Folders, NFS mounts and pools of ZFS and Ceph that are declared for this node, looked at one after the other, by the hand.
  *
- *     row 's' of type dir, nfs, zfs --> entry --every EVERY s, a free slot--> asked --> what was seen is told
+ *     row 's' of type dir, nfs, ... --> entry --every EVERY s, a free slot--> asked --> what was seen is told
  *                                                        \--does not even die--> the slot is held: stuck
  *
- * A file system that hangs holds its own slot and its own entry; the others go on while a slot is left.
+ * A file system that hangs holds its own slot and its own entry; the others go on while a slot is left. Storages on
+ * the network have slots of their own.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "node/body_clock.h"
 #include "actions/storage/dir_probe.h"
+#include "actions/storage/drivers/driver.h"
 #include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
 #include "actions/programs.h"
@@ -18,7 +20,10 @@
 
 #define LIMIT (10 * SECOND)
 #define EVERY 5        /* s */
-#define SLOTS 4        /* questions at a time, or file systems that hang */
+#define LOCAL_SLOTS 4  /* questions at a time, or file systems that hang */
+#define SLOTS (2 * LOCAL_SLOTS)
+#define NETWORK_LIMIT (45 * SECOND) /* Its client gives up sooner. */
+#define NETWORK_EVERY 10 /* s; each look starts two clients */
 #define STARVED_MAX 60 /* s without a slot: then what was seen is old */
 
 struct dirs_entry {
@@ -26,6 +31,7 @@ struct dirs_entry {
 	struct command_line question;
 	uint32_t wait, starved; /* s */
 	bool declared;          /* still */
+	bool on_network;
 };
 
 struct slot {
@@ -63,6 +69,7 @@ static void declare(struct dirs_watch *w, const struct storage_row *row)
 	struct dir_seen fresh;
 	struct command_line question;
 	struct dirs_entry *e = entry_of(w, row->name);
+	bool on_network = storage_has(row, CAPABILITY_NETWORK);
 	if (!dir_probe_call(row, &question))
 		return;
 	dir_probe_begin(row, &fresh);
@@ -70,11 +77,11 @@ static void declare(struct dirs_watch *w, const struct storage_row *row)
 		return;
 	if (e == NULL)
 		e = &w->entries[w->count++];
-	else if (e->seen.kind == fresh.kind && strcmp(e->seen.path, fresh.path) == 0) {
+	else if (e->seen.kind == fresh.kind && strcmp(e->seen.path, fresh.path) == 0 && e->on_network == on_network) {
 		e->declared = true;
 		return;
 	}
-	*e = (struct dirs_entry){.seen = fresh, .declared = true};
+	*e = (struct dirs_entry){.seen = fresh, .declared = true, .on_network = on_network};
 	e->seen.since_wall = w->wall;
 	dir_probe_call(row, &e->question);
 	w->changed = true;
@@ -136,12 +143,12 @@ static void take(struct dirs_watch *w, struct dirs_entry *e, const struct hand_r
 		e->seen = fresh;
 		return;
 	}
-	bool pool = e->seen.kind == DIR_ZFS, ended = r->outcome == HAND_EXITED;
+	bool ended = r->outcome == HAND_EXITED;
 	w->changed |= e->seen.health[0] != '\0';
 	e->seen.health[0] = '\0';
-	if (ended && r->code == (pool ? 1 : FILE_MISSING))
+	if (ended && r->code == FILE_MISSING)
 		note(w, e, INVENTORY_NONE, 0);
-	else if (r->outcome == HAND_TIMED_OUT || r->outcome == HAND_STUCK || (ended && !pool && r->code == FILE_STALE))
+	else if (r->outcome == HAND_TIMED_OUT || r->outcome == HAND_STUCK || (ended && r->code == FILE_STALE))
 		note(w, e, INVENTORY_STUCK, w->wall - LIMIT);
 	else
 		note(w, e, INVENTORY_UNKNOWN, w->wall);
@@ -153,7 +160,7 @@ static void on_done(void *context, const struct hand_result *r)
 	struct dirs_entry *e = entry_of(s->watch, s->storage);
 	if (e == NULL)
 		return; /* it is not declared any more */
-	e->wait = EVERY;
+	e->wait = e->on_network ? NETWORK_EVERY : EVERY;
 	take(s->watch, e, r);
 }
 
@@ -166,28 +173,15 @@ static struct slot *slot_for(struct dirs_watch *w, const struct dirs_entry *e, b
 		struct slot *s = &w->slots[i];
 		bool taken = tool_busy(&s->tool);
 		*busy |= taken && strcmp(s->storage, e->seen.storage) == 0;
-		if (!taken)
+		if (!taken && e->on_network == (i >= LOCAL_SLOTS))
 			free_one = s;
 	}
 	return *busy ? NULL : free_one;
 }
 
-/* Without its tool a node has no pool: that is known, and not old. Asked each time, as it may be installed. */
-static bool has_no_tool(struct dirs_watch *w, struct dirs_entry *e)
-{
-	if (e->seen.kind != DIR_ZFS || tool_installed(PROGRAM_ZPOOL))
-		return false;
-	w->changed |= strcmp(e->seen.health, DIR_NO_TOOL) != 0;
-	strcpy(e->seen.health, DIR_NO_TOOL);
-	note(w, e, INVENTORY_NONE, 0);
-	return true;
-}
-
 static void look(struct dirs_watch *w, struct dirs_entry *e)
 {
 	bool busy;
-	if (has_no_tool(w, e))
-		return;
 	struct slot *s = slot_for(w, e, &busy);
 	if (busy || (e->wait > 0 && --e->wait > 0))
 		return;
@@ -197,7 +191,7 @@ static void look(struct dirs_watch *w, struct dirs_entry *e)
 		return;
 	e->starved = 0;
 	memcpy(s->storage, e->seen.storage, sizeof s->storage);
-	if (tool_ask(&s->tool, &e->question, LIMIT, on_done, s) < 0)
+	if (tool_ask(&s->tool, &e->question, e->on_network ? NETWORK_LIMIT : LIMIT, on_done, s) < 0)
 		note(w, e, INVENTORY_UNKNOWN, w->wall);
 }
 

@@ -77,7 +77,8 @@ static int ask(struct tool *t, const struct command_line *command, duration limi
 	if (tool_busy(t))
 		return -EBUSY;
 	struct hand_request request = {.program = command->program, .count = command->word_count,
-	                               .arguments = command->words, .deadline = limit};
+	                               .arguments = command->words, .deadline = limit,
+	                               .input = {(const uint8_t *)command->input, command->input_size}};
 	t->used = 0;
 	t->skipping = false;
 	t->asked = body_clock_monotonic();

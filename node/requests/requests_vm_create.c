@@ -55,7 +55,7 @@ static bool take_stored(struct client *c, const char *title, bool any_file, json
 		if (any_file && storage_has(&row, CAPABILITY_FILES))
 			found = json_pack("s+", row.path, title + length);
 		else if (storage_volume_path(&row, title + length + 1, path, sizeof path) &&
-		         path[0] == '/')
+		         (any_file ? path[0] == '/' : disk_source_is_legal(path)))
 			found = json_string(path);
 		if (json_array_append_new(out, found) == 0)
 			return true;

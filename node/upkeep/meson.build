@@ -1,5 +1,6 @@
 node_sources += files(
   'auto_join.c',
+  'ceph_upkeep.c',
   'config_tags.c',
   'definition_sync.c',
   'drbd_upkeep.c',

@@ -21,6 +21,9 @@ size_t storage_row_encode(const struct storage_row *in, uint8_t *out, size_t cap
 	wire.pool = put_line(in->pool, VOLUME_NAME_MAX);
 	wire.network = put_line(in->network, IP_NETWORK_TEXT_MAX);
 	wire.port = in->port;
+	wire.monitors = put_line(in->ceph.monitors, CEPH_MONITORS_SIZE - 1);
+	wire.user = put_line(in->ceph.user, NAME_MAX_SIZE);
+	wire.key = put_line(in->ceph.key, CEPH_KEY_MAX);
 	wire.n_nodes = in->node_count;
 	wire.nodes = (uint64_t *)in->nodes;
 	return part_pack(&wire.base, out, capacity);
@@ -43,6 +46,9 @@ bool storage_row_decode(struct bytes in, struct arena *arena, struct storage_row
 	out->port = wire->port;
 	return take_line(&wire->name, NAME_MAX_SIZE, out->name) &&
 	       take_line(&wire->network, IP_NETWORK_TEXT_MAX, out->network) &&
+	       take_line(&wire->monitors, CEPH_MONITORS_SIZE - 1, out->ceph.monitors) &&
+	       take_line(&wire->user, NAME_MAX_SIZE, out->ceph.user) &&
+	       take_line(&wire->key, CEPH_KEY_MAX, out->ceph.key) &&
 	       take_line(&wire->path, DEVICE_PATH_MAX, out->path) &&
 	       take_line(&wire->source, DEVICE_PATH_MAX, out->source) &&
 	       take_line(&wire->group, VOLUME_NAME_MAX, out->group) &&

@@ -239,7 +239,7 @@ struct drbd_page {
 
 /* ---- folders and pools ---- */
 
-enum dir_kind { DIR_FOLDER = 0, DIR_NFS = 1, DIR_ZFS = 2, DIR_KINDS };
+enum dir_kind { DIR_FOLDER = 0, DIR_NFS = 1, DIR_POOL = 2, DIR_KINDS };
 
 #define DIR_LOST_MAX 8
 #define DIR_NO_TOOL "uninstalled"
@@ -247,14 +247,14 @@ enum dir_kind { DIR_FOLDER = 0, DIR_NFS = 1, DIR_ZFS = 2, DIR_KINDS };
 struct dir_seen {
 	enum dir_kind kind;
 	char storage[NAME_MAX_SIZE + 1];  /* the declared storage it was looked at for */
-	char path[DEVICE_PATH_MAX + 1];   /* zfs: the pool's name */
+	char path[DEVICE_PATH_MAX + 1];   /* or the name of a pool */
 	char source[DEVICE_PATH_MAX + 1]; /* what is mounted there: "server:/export", a device; "" none */
 	enum inventory_state state;       /* NONE: no such path; STUCK: stale, it hangs */
 	instant since_wall;
 	bool mounted, writable;
 	uint64_t size, free;              /* free in steps of a hundredth of the size */
 	char marker[MARKER_ID_MAX + 1];   /* zfs: the pool's guid; "" none */
-	char health[DRBD_WORD_MAX + 1];   /* zfs: "ONLINE"; DIR_NO_TOOL: there is no zpool */
+	char health[DRBD_WORD_MAX + 1];   /* of a pool: "ONLINE"; DIR_NO_TOOL: its programs are missing */
 	/* Of the volumes that operations made there, whose file is not there: by hashes, as there may be many. */
 	bool listed; /* its files were looked at */
 	uint32_t lost_count, lost_more;

@@ -19,6 +19,7 @@ static const struct {
 	[STORAGE_LVM_THIN] = {"lvm-thin", .group = true, .pool = true},
 	[STORAGE_DRBD_LVM] = {"drbd-lvm", .source = true, .group = true},
 	[STORAGE_DRBD] = {"drbd", .source = true},
+	[STORAGE_RBD] = {"rbd", .pool = true},
 };
 
 static bool known(uint32_t type)
@@ -112,6 +113,23 @@ static bool text_legal(bool has, bool legal, const char *text)
 	return has ? legal : text[0] == '\0';
 }
 
+/* Base64 of a header of 12 bytes and a secret of at least 16. */
+bool ceph_key_legal(const char *key)
+{
+	size_t size = strlen(key);
+	return size >= 40 && size % 4 == 0 && key[0] == 'A' && word_legal(key, "/=", CEPH_KEY_MAX) && key[strcspn(key, "-_.")] == '\0';
+}
+
+/* While a storage is being added, its row has no key yet. */
+static bool access_legal(const struct storage_row *row)
+{
+	const struct ceph_access *ceph = &row->ceph;
+	bool has = row->type == STORAGE_RBD;
+	return text_legal(has, word_legal(ceph->monitors, ":[],", CEPH_MONITORS_SIZE - 1), ceph->monitors) &&
+	       text_legal(has, storage_name_legal(ceph->user), ceph->user) &&
+	       (ceph->key[0] == '\0' || (has && ceph_key_legal(ceph->key)));
+}
+
 static bool nodes_legal(const struct storage_row *row)
 {
 	if (row->node_count > STORAGE_NODES_MAX)
@@ -128,7 +146,7 @@ bool storage_row_legal(const struct storage_row *row)
 	struct ip_network network;
 	if (row->port > UINT16_MAX || (row->network[0] != '\0' && !ip_network_parse(row->network, &network)))
 		return false;
-	if (!known(row->type) || !storage_name_legal(row->name) || !nodes_legal(row))
+	if (!known(row->type) || !storage_name_legal(row->name) || !nodes_legal(row) || !access_legal(row))
 		return false;
 	return text_legal(types[row->type].path, path_legal(row->path), row->path) &&
 	       text_legal(types[row->type].source, source_legal(row), row->source) &&

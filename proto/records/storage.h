@@ -8,11 +8,12 @@
  *     type       path          source           group   pool          a volume is
  *     dir        the folder                                            PATH/NAME.raw
  *     nfs        mounted there SERVER:EXPORT                           PATH/NAME.raw
- *     zfs                                               POOL/DATASET   DATASET/NAME
+ *     zfs                                               POOL/DATASET   /dev/zvol/POOL/DATASET/NAME
  *     lvm                                       VG                     /dev/VG/NAME
  *     lvm-thin                                  VG      its thin pool  /dev/VG/NAME
  *     drbd-lvm                 DRBD's resource  VG                     /dev/VG/NAME, at its primary
  *     drbd                     the storage below                       /dev/essaim/STORAGE/NAME (drbd_row.h)
+ *     rbd                                               Ceph's pool    rbd:POOL/NAME
  *
  * Invariants
  *   1. `id` is given once and never changes: the marker file of a shared folder holds it as text. It is
@@ -36,6 +37,9 @@
 #define STORAGE_ROW_MAX 2048  /* bytes that each of them fits */
 #define STORAGE_LOCK_MAX (NAME_MAX_SIZE + 9)
 #define STORAGE_DRBD_LINKS "/dev/essaim"
+#define ZVOL_PREFIX "/dev/zvol/"
+#define CEPH_MONITORS_SIZE 256
+#define CEPH_KEY_MAX 96
 
 /* Stored: never renumber. */
 enum storage_type {
@@ -46,11 +50,18 @@ enum storage_type {
 	STORAGE_LVM_THIN = 5,
 	STORAGE_DRBD_LVM = 6,
 	STORAGE_DRBD = 7,
+	STORAGE_RBD = 8,
 	STORAGE_TYPES
 };
 
 struct storage_id {
 	uint8_t bytes[STORAGE_ID_SIZE];
+};
+
+struct ceph_access {
+	char monitors[CEPH_MONITORS_SIZE]; /* with commas */
+	char user[NAME_MAX_SIZE + 1];      /* without "client." */
+	char key[CEPH_KEY_MAX + 1];        /* It must never appear in a listing, a log or an argument. */
 };
 
 struct storage_row {
@@ -66,6 +77,7 @@ struct storage_row {
 	node_id nodes[STORAGE_NODES_MAX];
 	char network[IP_NETWORK_TEXT_MAX + 1]; /* drbd: for replication; "": the nodes' cluster addresses */
 	uint32_t port;                         /* drbd: the first of its ports */
+	struct ceph_access ceph;               /* rbd */
 };
 
 const char *storage_type_name(enum storage_type type); /* "lvm-thin"; "?" if there is none */
@@ -79,6 +91,7 @@ bool storage_has_pool(enum storage_type type);
 
 /* A name, and nothing that a shell or a path would take for something else; at most NAME_MAX_SIZE. */
 bool storage_name_legal(const char *name);
+bool ceph_key_legal(const char *key);
 /* All of invariant 2. */
 bool storage_row_legal(const struct storage_row *row);
 

@@ -23,8 +23,9 @@
 
 /* The comments say what `source` holds. */
 enum vm_need_kind {
-	NEED_UNKNOWN = 0,     /* a sentence that names what is not understood */
-	NEED_DISK = 1,        /* the path of a file, device or folder with the guest's data */
+	NEED_UNKNOWN = 0, /* a sentence that names what is not understood */
+	NEED_DISK = 1, /* the path of a file, device or folder with the guest's data, or an image of
+	                  an rbd storage */
 	NEED_REMOTE_DISK = 2, /* a URI */
 	NEED_POOL_VOLUME = 3, /* POOL/VOLUME; in a resolved list its disk follows */
 	NEED_NVRAM = 4,       /* the path of the UEFI variables */

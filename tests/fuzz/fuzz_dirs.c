@@ -1,5 +1,5 @@
 /*
- * What essaim-files and zpool say of a folder or a pool: any bytes are refused or understood within the limits,
+ * What essaim-files and essaim-copy say of a folder or a pool: any bytes are refused or understood within the limits,
  * and can be told to the others; and what it then means for the storage.
  */
 #include "tests/fuzz/fuzz.h"
@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct storage_row folder = {.name = "a", .type = STORAGE_DIR, .shared = true, .path = "/srv"},
 		nfs = {.name = "b", .type = STORAGE_NFS, .shared = true, .path = "/srv", .source = "nas:/x"},
-		pool = {.name = "c", .type = STORAGE_ZFS, .pool = "tank/vm"};
+		pool = {.name = "c", .type = STORAGE_ZFS, .pool = "tank/vm"}, ceph = {.name = "d", .type = STORAGE_RBD, .pool = "vms"};
 	char *text = malloc(size + 1);
 	if (text == NULL)
 		return 0;
@@ -54,6 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	try(&folder, text);
 	try(&nfs, text);
 	try(&pool, text);
+	try(&ceph, text);
 	free(text);
 	return 0;
 }

@@ -12,6 +12,7 @@ fuzz_targets = {
   'registry': {'deps': [proto]},
   'repository': {'deps': [actions]},
   'thin_dump': {'deps': [actions, declare_dependency(sources: files('../../node/hand/backup/thin_dump.c'))]},
+  'ceph': {'deps': [actions]},
   'dirs': {'deps': [actions]},
   # what real tools printed is where these begin
   'lvm': {'deps': [actions], 'corpus': ['tests/captures/lvm']},

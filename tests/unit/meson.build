@@ -47,6 +47,7 @@ unit_tests = {
     'args': [meson.project_source_root() / 'tests/fuzz/corpus/import_text']},
   'captures': {'sources': ['actions/storage/test_captures.c', 'fixtures/capture.c'], 'deps': [actions],
     'args': [meson.project_source_root() / 'tests/captures']},
+  'ceph': {'sources': ['actions/storage/test_ceph.c'], 'deps': [actions]},
   'dir_probe': {'sources': ['actions/storage/test_dir_probe.c'], 'deps': [actions]},
   'drivers': {'sources': ['actions/storage/test_drivers.c'], 'deps': [actions],
     'args': [meson.project_source_root() / 'docs/storage.md']},

@@ -13,11 +13,11 @@ void folder_subject(const struct storage_row *row, struct dir_seen *out)
 	memcpy(out->path, row->path, sizeof out->path);
 }
 
-void folder_probe(const char *subject, struct command_line *out)
+void folder_probe(const struct storage_row *row, struct command_line *out)
 {
 	out->program = PROGRAM_FILE;
 	command_word(out, "probe");
-	command_word(out, "%s", subject);
+	command_word(out, "%s", row->path);
 }
 
 bool probe_see(const struct dir_seen *probe, const char *noun, struct storage_seen *out)

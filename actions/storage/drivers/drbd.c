@@ -169,6 +169,7 @@ static bool holds(const struct storage_row *row, const char *source)
 const struct storage_driver drbd_driver = {
     .capabilities = CAPABILITY_VOLUMES | CAPABILITY_SHARED_BLOCKS | CAPABILITY_SHARED |
                     CAPABILITY_REPLICATED_VOLUMES,
+    .options = "network,port",
     .source_option = "on",
     .steps = "drbd",
     .disk_kind = DISK_DEVICE,

@@ -7,7 +7,7 @@ const struct storage_driver *storage_driver(const struct storage_row *row)
 	    [STORAGE_DIR] = &dir_driver,           [STORAGE_NFS] = &nfs_driver,
 	    [STORAGE_ZFS] = &zfs_driver,           [STORAGE_LVM] = &lvm_driver,
 	    [STORAGE_LVM_THIN] = &lvm_thin_driver, [STORAGE_DRBD_LVM] = &drbd_lvm_driver,
-	    [STORAGE_DRBD] = &drbd_driver,
+	    [STORAGE_DRBD] = &drbd_driver,         [STORAGE_RBD] = &rbd_driver,
 	};
 	return row->type > 0 && row->type < STORAGE_TYPES ? drivers[row->type] : &none;
 }
@@ -37,6 +37,23 @@ bool storage_lacks(const struct storage_row *row, enum storage_capability capabi
 	            row->name, storage_type_name(row->type), storage_capability_name(capability),
 	            advice);
 	return true;
+}
+
+bool storage_awaits_upgrade(const struct engine_view *view, const struct storage_row *row,
+                            struct step_why *why)
+{
+	if (view_level(view) >= storage_driver(row)->level)
+		return false;
+	verdict_cause(why, STEP_FAILED, CAUSE_OLD_MEMBERS,
+	              "volumes on a storage of type %s need every member to run this version of "
+	              "essaim: essaim node list --wide",
+	              storage_type_name(row->type));
+	return true;
+}
+
+bool storage_is_pooled(const struct storage_row *row)
+{
+	return storage_driver(row)->disk_kind == DISK_POOLED;
 }
 
 bool storage_is_replicated(const struct storage_row *row)

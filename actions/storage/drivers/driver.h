@@ -23,7 +23,11 @@
 	C(8, DRBD_BACKING, "drbd-backing", "It can lie beneath DRBD, unless it is shared.") \
 	C(9, REPLICATED_VOLUMES, "replicated-volumes", "Each volume is a DRBD resource on another storage. This allows fast fail-over.") \
 	C(10, REPLICATED_GROUP, "replicated-group", "All volumes are on one dual-primary DRBD resource.") \
-	C(11, SHARED_BLOCKS, "shared-blocks", "`vm snapshot` and `vm clone` are instant. A folder needs reflinks, and DRBD a thin pool beneath it.")
+	C(11, SHARED_BLOCKS, "shared-blocks", "`vm snapshot` and `vm clone` are instant. A folder needs reflinks, and DRBD a thin pool beneath it.") \
+	C(12, NETWORK, "network", "Hosts reach it as clients with a key, and keep a copy of a machine's UEFI variables and TPM state in it.")
+
+#define POOL_LEVEL 7      /* from which ZFS and Ceph have volumes */
+#define POOL_STEPS "pool" /* They are those of files, with another helper. */
 
 enum storage_capability {
 #define AS_BIT(bit, symbol, name, meaning) CAPABILITY_##symbol = 1 << (bit),
@@ -35,18 +39,25 @@ enum storage_capability {
 /* A function is NULL if the type has no use for it. */
 struct storage_driver {
 	unsigned capabilities;
-	const char *source_option; /* of `storage add`, for the row's `source` */
-	const char *steps;         /* Stored in memos: it selects the steps of the volume verbs. */
-	enum disk_kind disk_kind;  /* It selects the host's side, in node/hand/volume/. */
+	uint32_t level;              /* Below it, the type has no volumes. */
+	const char *illegal_letters; /* that other types allow in the name of a volume */
+	const char *options;         /* of `storage add` that `configure` takes, with commas */
+	const char *source_option;   /* of `storage add`, for the row's `source` */
+	const char *steps;        /* Stored in memos: it selects the steps of the volume verbs. */
+	enum disk_kind disk_kind; /* It selects the host's side, in node/hand/volume/. */
 	/* Takes the type's further options, and checks the row. Both return 0 or -errno. */
 	int (*configure)(const struct engine_view *view, const struct arguments *arguments,
 	                 struct storage_row *row, struct step_why *why);
 	int (*check)(const struct engine_view *view, const struct storage_row *row,
 	             struct step_why *why);
+	/* For a type with a key: takes that and what else can change, and lets a host try them. */
+	int (*change_access)(const struct arguments *arguments, struct bytes key,
+	                     struct storage_row *row, struct step_why *why);
+	void (*verify_access)(const struct storage_row *row, struct command_line *out);
 	/* For types that LVM's report does not cover: what a host examines, and with which command.
 	 */
 	void (*probe_subject)(const struct storage_row *row, struct dir_seen *out);
-	void (*probe)(const char *subject, struct command_line *out);
+	void (*probe)(const struct storage_row *row, struct command_line *out);
 	/* As storage_see. */
 	void (*see)(const struct storage_row *row, const struct storage_evidence *evidence,
 	            const struct lvm_uuid *reference, struct storage_seen *out);
@@ -67,6 +78,15 @@ const char *storage_capability_name(unsigned capability);
 bool storage_lacks(const struct storage_row *row, enum storage_capability capability,
                    const char *advice, struct step_why *why);
 
+/* Whether an older member prevents volumes on it. If so, `why` says that. */
+bool storage_awaits_upgrade(const struct engine_view *view, const struct storage_row *row,
+                            struct step_why *why);
+
+bool storage_is_pooled(const struct storage_row *row);
+/* Its folder, or for a pool what precedes "/NAME" in the sources of its volumes. */
+void storage_place(const struct storage_row *row, char out[DISK_PATH_SIZE]);
+/* NULL: no storage has that Ceph image. Valid for the next DISKS_MAX calls. */
+const struct ceph_access *storage_ceph_access(const struct engine_view *view, const char *source);
 bool storage_is_replicated(const struct storage_row *row);
 /* Whether its volumes are logical volumes outside a thin pool. */
 bool storage_is_thick(const struct storage_row *row);

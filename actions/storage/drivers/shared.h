@@ -7,7 +7,7 @@
 #include "actions/storage/drivers/driver.h"
 
 extern const struct storage_driver dir_driver, nfs_driver, zfs_driver, lvm_driver, lvm_thin_driver,
-    drbd_lvm_driver, drbd_driver;
+    drbd_lvm_driver, drbd_driver, rbd_driver;
 
 #define NOT_MONITORED "not monitored: essaim-hand is not running, or the DRBD tools are missing"
 #define SEEN_AS(out, verdict, ...)                                                                 \
@@ -18,11 +18,19 @@ extern const struct storage_driver dir_driver, nfs_driver, zfs_driver, lvm_drive
 /* Returns whether the probe has found its subject, which `noun` describes. */
 bool probe_see(const struct dir_seen *probe, const char *noun, struct storage_seen *out);
 void folder_subject(const struct storage_row *row, struct dir_seen *out);
-void folder_probe(const char *subject, struct command_line *out);
+void folder_probe(const struct storage_row *row, struct command_line *out);
 void folder_see(const struct storage_row *row, const struct storage_evidence *evidence,
                 const struct lvm_uuid *reference, struct storage_seen *out);
 int folder_source_of(const struct storage_row *row, const char *volume, char *out, size_t size);
 bool folder_holds(const struct storage_row *row, const char *source);
+
+/* ---- pool.c ---- */
+
+/* Builds `essaim-copy pool WORD PLACE`. */
+void pool_call(const char *word, const struct storage_row *row, struct command_line *out);
+void pool_subject(const struct storage_row *row, struct dir_seen *out);
+void pool_probe(const struct storage_row *row, struct command_line *out);
+bool pool_holds(const struct storage_row *row, const char *source);
 
 /* ---- lvm.c ---- */
 

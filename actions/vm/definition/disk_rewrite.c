@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/drivers/driver.h"
 #include "actions/vm/definition/xml_offsets.h"
 #include "actions/vm/definition/xml_walk.h"
 
@@ -11,12 +12,15 @@
 /* libvirt rejects these on a raw disk. */
 #define QCOW2_ATTRIBUTES "discard_no_unref,"
 #define QCOW2_ELEMENTS ",metadata_cache,dataStore,"
+#define NETWORK_ELEMENTS ",host,auth,config,snapshot,"
 
 struct rewriter {
 	XML_Parser parser;
 	const struct disk_changes *changes;
 	uint32_t positions[VM_DISKS_MAX]; /* of each change's <disk> among all elements, from 1 */
 	uint32_t elements, last_disk;
+	bool container; /* Its host maps an image of Ceph to a device. */
+	bool failed;
 	const struct disk_change *change; /* of the open <disk> */
 	uint32_t depth;                   /* of open elements, from that <disk> on */
 	uint32_t dropped_at;              /* the depth of the element that is left out, or 0 */
@@ -87,19 +91,29 @@ static void put_attribute(struct rewriter *r, const char *name, const char *valu
 	put(r, "'");
 }
 
+static bool is_on_network(const struct rewriter *r)
+{
+	return !r->container && r->change->path != NULL && source_is_ceph(r->change->path);
+}
+
 /* Returns the names of the old attributes that they replace. */
 static const char *put_new_attributes(struct rewriter *r, const char *element)
 {
 	const struct disk_change *change = r->change;
 	if (is(element, "disk")) {
-		put_attribute(r, "type", change->block ? "block" : "file");
+		put_attribute(r, "type",
+		              is_on_network(r) ? "network"
+		              : change->block  ? "block"
+		                               : "file");
 		return ",type,";
 	}
 	if (is(element, "source")) {
 		put_attribute(r, change->block ? "dev" : "file", change->path);
-		return ",file,dev,pool,volume,mode,";
+		return ",file,dev,pool,volume,mode,protocol,name,";
 	}
 	put_attribute(r, "type", change->qcow2 ? "qcow2" : "raw");
+	if (is_on_network(r))
+		return ",type,io," QCOW2_ATTRIBUTES;
 	if (!change->on_stack &&
 	    strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
 		return change->qcow2 ? ",type," : ",type," QCOW2_ATTRIBUTES;
@@ -113,6 +127,7 @@ static void find_disks(void *context, const char *path, const char *attribute, c
 {
 	struct rewriter *r = context;
 	r->elements += value == NULL;
+	r->container |= is(path, "domain") && is(attribute, "type") && is(value, "lxc");
 	if (value == NULL && is(path, "domain/devices/disk"))
 		r->last_disk = r->elements;
 	if (!is(attribute, "dev") || !is(path, "domain/devices/disk/target"))
@@ -127,6 +142,21 @@ static bool is_rewritten(const struct rewriter *r, const char *element)
 {
 	return r->dropped_at == 0 &&
 	       (r->depth == 1 || (r->depth == 2 && is_listed(",source,driver,", element)));
+}
+
+static bool is_dropped(const struct rewriter *r, const char *element)
+{
+	return r->change->path == NULL || is(element, "backingStore") ||
+	       is_listed(NETWORK_ELEMENTS, element) ||
+	       (!r->change->qcow2 && is_listed(QCOW2_ELEMENTS, element));
+}
+
+static void replace_source(struct rewriter *r)
+{
+	char source[CEPH_SOURCE_XML_SIZE] = "";
+	r->failed |= !ceph_source_xml(r->change->path, r->change->ceph, source);
+	put(r, source);
+	r->dropped_at = r->depth;
 }
 
 static void on_start(void *context, const char *element, const char **attributes)
@@ -144,10 +174,10 @@ static void on_start(void *context, const char *element, const char **attributes
 			put_bytes(r, (const char *)r->change->element.data,
 			          (int)r->change->element.size);
 	}
-	if (r->change != NULL && r->dropped_at == 0 &&
-	    (r->change->path == NULL || is(element, "backingStore") ||
-	     (!r->change->qcow2 && is_listed(QCOW2_ELEMENTS, element))))
+	if (r->change != NULL && r->dropped_at == 0 && is_dropped(r, element))
 		r->dropped_at = r->depth;
+	if (r->depth == 2 && r->dropped_at == 0 && is(element, "source") && is_on_network(r))
+		replace_source(r);
 	if (r->change == NULL || !is_rewritten(r, element)) {
 		XML_DefaultCurrent(r->parser);
 		return;
@@ -198,7 +228,7 @@ static bool rewrite(struct bytes xml, struct rewriter *r)
 	bool parsed =
 	    XML_Parse(r->parser, (const char *)xml.data, (int)xml.size, XML_TRUE) == XML_STATUS_OK;
 	XML_ParserFree(r->parser);
-	return parsed;
+	return parsed && !r->failed;
 }
 
 struct bytes disk_element(struct bytes xml, const char *label)
@@ -221,8 +251,10 @@ size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *
 
 /* ---- changes ---- */
 
-void disk_change_to(struct disk_change *change, const struct disk_end *end)
+void disk_change_to(const struct engine_view *view, struct disk_change *change,
+                    const struct disk_end *end)
 {
+	change->ceph = storage_ceph_access(view, end->path);
 	change->path = end->path;
 	change->block = end->kind != DISK_FILE;
 	change->qcow2 = end->qcow2;

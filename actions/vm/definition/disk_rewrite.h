@@ -16,6 +16,7 @@ struct disk_change {
 	bool block, qcow2;
 	struct bytes element; /* without a path: the <disk> that takes its place, if any */
 	bool on_stack;        /* as in struct disk_end */
+	const struct ceph_access *ceph; /* A machine needs it for an image of Ceph. */
 };
 
 struct disk_changes {
@@ -23,8 +24,10 @@ struct disk_changes {
 	struct disk_change list[VM_DISKS_MAX];
 };
 
+struct engine_view;
 /* Sets everything but the label. The change refers to the end's path. */
-void disk_change_to(struct disk_change *change, const struct disk_end *end);
+void disk_change_to(const struct engine_view *view, struct disk_change *change,
+                    const struct disk_end *end);
 /* For the command lines of helpers: "file", "block" or "stack". */
 const char *disk_change_kind(const struct disk_change *change);
 struct disk_change disk_change_read(const char *label, const char *kind, const char *format,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/ceph.h"
 #include "actions/vm/definition/xml_walk.h"
 
 struct reading {
@@ -54,6 +55,7 @@ static void on_disk(struct vm_definition *d, const char *path, const char *attri
 {
 	if (path[0] == '\0' && attribute == NULL && value == NULL) {
 		d->disk_count++;
+		d->network_name[0] = d->network_secret[0] = '\0';
 		d->vm.disk_count += d->disk_count <= VM_LISTED_DISKS_MAX;
 	}
 	if (d->disk_count == 0 || d->disk_count > VM_LISTED_DISKS_MAX || attribute == NULL)
@@ -65,6 +67,12 @@ static void on_disk(struct vm_definition *d, const char *path, const char *attri
 		keep(value, disk->target, sizeof disk->target);
 	else if (is(path, "/source") && (is(attribute, "file") || is(attribute, "dev")))
 		d->too_long |= !keep(value, disk->source, sizeof disk->source);
+	else if (is(path, "/source") && is(attribute, "name"))
+		keep(value, d->network_name, sizeof d->network_name);
+	else if ((is(path, "/auth/secret") || is(path, "/source/auth/secret")) && is(attribute, "usage"))
+		keep(value, d->network_secret, sizeof d->network_secret);
+	if (disk->source[0] == '\0' && ceph_disk_is_ours(d->network_name, d->network_secret))
+		d->too_long |= snprintf(disk->source, sizeof disk->source, CEPH_PREFIX "%s", d->network_name) >= (int)sizeof disk->source;
 }
 
 static void on_bridge(struct vm_definition *d, const char *name)

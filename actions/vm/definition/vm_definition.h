@@ -16,6 +16,7 @@ struct vm_definition {
 	uint32_t disk_count;     /* all of them; those beyond VM_LISTED_DISKS_MAX are not in `vm` */
 	bool too_long;           /* a name or a disk's path is longer than we keep */
 	size_t inside;           /* offset behind <domain …>: an element may be put there */
+	char network_name[VM_PATH_MAX + 1], network_secret[VM_PATH_MAX + 1]; /* of the last disk */
 };
 
 /* NULL, or what is wrong with it: "it is no definition of a machine: …". */

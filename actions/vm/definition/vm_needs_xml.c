@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/engine/verb.h"
+#include "actions/storage/ceph.h"
 #include "actions/vm/definition/xml_walk.h"
 
 #define IMAGES_MAX 64 /* of one disk; more would not fit a description */
@@ -22,6 +23,7 @@ struct image {
 struct disk {
 	bool open, nvram, too_deep;
 	char type[WORD_SIZE], target[WORD_SIZE], format[WORD_SIZE], next_format[WORD_SIZE];
+	char secret[TEXT_SIZE];       /* the usage name of its top image's */
 	unsigned flags, count, above; /* above: the image that a <backingStore> belongs to */
 };
 
@@ -94,7 +96,10 @@ static void report_image(struct reading *r, const struct image *image)
 		say(source, sizeof source, "%s/%s", image->pool, image->name);
 	} else if (is(image->protocol, "rbd")) {
 		/* Two definitions may list different monitors for the same image. */
-		say(source, sizeof source, "rbd:%s", image->name);
+		say(source, sizeof source, CEPH_PREFIX "%s", image->name);
+		if (image->flags == 0 && !r->disk.nvram &&
+		    ceph_disk_is_ours(image->name, r->disk.secret))
+			written.need.kind = NEED_DISK;
 	} else if (image->protocol[0] != '\0') {
 		say(source, sizeof source, "%s://%s%s%s/%s", image->protocol, image->host,
 		    image->port[0] != '\0' ? ":" : "", image->port, image->name);
@@ -178,6 +183,8 @@ static void on_disk(struct reading *r, const char *path, const char *attribute, 
 		begin_image(r, path);
 	else if (disk->count > 0 && ends_with(path, "/backingStore"))
 		r->images[disk->above].backing_listed = true;
+	else if (is_one_of(path, " /auth/secret /source/auth/secret ") && is(attribute, "usage"))
+		KEEP(disk->secret, value);
 	else if (is(path, "/readonly"))
 		disk->flags |= NEED_READONLY;
 	else if (is(path, "/shareable") || (is(path, "/transient") && is(value, "yes")))

@@ -118,7 +118,7 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 		snapshot_as_source(kept, disk);
 	disk_choose_sharing(c->context, &c->source.needs, image.label, &c->disks, &ignored);
 	struct disk_change *change = &c->changes.list[c->changes.count++];
-	disk_change_to(change, &disk->to);
+	disk_change_to(c->context->view, change, &disk->to);
 	say(change->label, sizeof change->label, "%s", image.label);
 	return disk_check_replica_pools(c->context->view, disk, c->why);
 }
@@ -140,7 +140,7 @@ static int follow_uncopied_disk(struct cloner *c, const char *label)
 		if (strcmp(at->path, disk->end.path) == 0)
 			return 0;
 		struct disk_change *change = &c->changes.list[c->changes.count++];
-		disk_change_to(change, &at->end);
+		disk_change_to(c->context->view, change, &at->end);
 		say(change->label, sizeof change->label, "%s", label);
 	}
 	return 0;

@@ -27,7 +27,8 @@ static bool read_disk(json_t *object, struct state_disk *out)
 	                           .allocated = allocated};
 	say(out->label, sizeof out->label, "%s", label);
 	say(out->moved_to, sizeof out->moved_to, "%s", moved_to);
-	return (moved_to[0] == '\0' || moved_to[0] == '/') && disk_end_read(object, &out->end);
+	return (moved_to[0] == '\0' || disk_source_is_legal(moved_to)) &&
+	       disk_end_read(object, &out->end);
 }
 
 bool state_decode(struct bytes encoded, struct guest_state *out)
@@ -247,7 +248,7 @@ static bool add_disk(const struct plan_context *context, const struct disk_list 
 {
 	struct disk_copy found = {0};
 	disks_describe_source(context->view, list->source, need->source, &found);
-	if (need->source[0] != '/' ||
+	if (!disk_source_is_legal(need->source) ||
 	    (found.from.kind == DISK_DEVICE && found.from.volume[0] == '\0') ||
 	    ((need->flags & (NEED_REMOVABLE | NEED_OPTIONAL)) && !is_source(list, found.from.path)))
 		return true;

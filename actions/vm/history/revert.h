@@ -77,8 +77,8 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
                 struct step_why *why);
 /* `row` with the name and the drives of the memo. Valid until the next call. NULL: it does not fit.
  */
-struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *returning,
-                              const char *memo);
+struct vm_row *revert_rewrite(const struct engine_view *view, const struct vm_row *row,
+                              const struct disk_list *returning, const char *memo);
 
 /* For revert_workflow.c: what the last call of revert_plan has chosen. */
 struct revert *revert_planned(void);

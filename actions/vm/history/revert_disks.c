@@ -83,7 +83,7 @@ static void list_present(const struct revert *r)
 	for (uint32_t cursor = 0;
 	     present.count < DISKS_MAX && vm_needs_next(&r->present.needs, &cursor, &need);) {
 		struct disk_copy found = {0};
-		if (!migration_is_top_image(&need) || need.source[0] != '/' ||
+		if (!migration_is_top_image(&need) || !disk_source_is_legal(need.source) ||
 		    strcmp(need.label, FOLDER_LABEL) == 0)
 			continue;
 		disks_describe_source(r->context->view, r->leaving.source, need.source, &found);
@@ -477,8 +477,11 @@ static int check_other_guests(const struct revert *r)
 	vm_needs_written(r->whole ? r->state.guest.row.definition : text_bytes(""), &written);
 	for (uint32_t cursor = 0;
 	     release.count < DISKS_MAX && vm_needs_next(&written, &cursor, &need);) {
-		if (need.kind == NEED_DISK && disk_path_is_device(need.source) &&
-		    need_is_not_own(&need) == NULL && !has_drive(need.label))
+		bool remote = need.kind == NEED_REMOTE_DISK;
+		bool device = need.kind == NEED_DISK &&
+		              (disk_path_is_device(need.source) || source_is_ceph(need.source));
+		need.kind = NEED_DISK;
+		if ((remote || device) && need_is_not_own(&need) == NULL && !has_drive(need.label))
 			release.disks[release.count++] =
 			    (struct released_disk){.path = need.source, .storage = ""};
 	}

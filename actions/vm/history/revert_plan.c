@@ -212,8 +212,8 @@ static int choose_place(struct revert *r)
 
 /* ---- the plan ---- */
 
-struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *returning,
-                              const char *memo)
+struct vm_row *revert_rewrite(const struct engine_view *view, const struct vm_row *row,
+                              const struct disk_list *returning, const char *memo)
 {
 	static char renamed[VM_DEFINITION_MAX], xml[VM_DEFINITION_MAX];
 	static struct vm_row result;
@@ -226,7 +226,7 @@ struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *
 		return NULL;
 	for (uint32_t i = 0; i < changes.count && i < memo_get_hex(memo, "repointed"); i++) {
 		const struct disk_end *end = &returning->disks[i].to;
-		disk_change_to(&changes.list[i], end);
+		disk_change_to(view, &changes.list[i], end);
 	}
 	if (strcmp(result.name, row->name) != 0)
 		result.definition = (struct bytes){
@@ -425,9 +425,9 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 		return status;
 	describe_plan(r, row->name, out);
 	const struct vm_row *reverted =
-	    store(r, out)
-		? revert_rewrite(r->whole ? &r->state.guest.row : row, &r->returning, out->memo)
-		: NULL;
+	    store(r, out) ? revert_rewrite(r->context->view, r->whole ? &r->state.guest.row : row,
+	                                   &r->returning, out->memo)
+			  : NULL;
 	if (reverted == NULL || (r->place.row != NULL && !state_plan(context, row, out)))
 		return REFUSE(-EFBIG, "its definition and the names of its disks exceed the limit "
 		                      "of 56 KiB: essaim help vm detach");

@@ -74,7 +74,7 @@ struct vm_row *revert_new_row(CONTEXT, struct step_why *why)
 	                                   : disks_blob_state(context),
 	                  kept))
 		return NULL;
-	return revert_rewrite(&kept->guest.row, returning, context->memo);
+	return revert_rewrite(context->view, &kept->guest.row, returning, context->memo);
 }
 
 /* ---- the rows. Each function returns whether it had something to change. ---- */

@@ -155,15 +155,24 @@ bool snapshot_drop_missing_firmware(const struct plan_context *context, node_id 
 	return dropped;
 }
 
+/* The hosts' reports list only logical volumes. */
+static bool is_asked_about(const struct disk_end *copy)
+{
+	return copy->kind == DISK_FILE || copy->kind == DISK_POOLED;
+}
+
+/* A copy about which its host gives no answer does not count. */
 static bool has_all_disks(const struct plan_context *context, const struct disk_list *record,
                           node_id host)
 {
 	bool all = true;
+	struct bytes answer;
 	for (const struct disk_copy *disk = record->disks; disk < record->disks + record->count;
 	     disk++)
 		all &=
-		    disk->to.kind == DISK_FILE
-			? !file_is_missing(context, host, disk->to.path)
+		    is_asked_about(&disk->to)
+			? preflight_identify(context, host, disk->to.path, &answer) == 0 &&
+			      answer.size > 0
 			: !snapshot_volume_is_lost(context->view, context->now_wall, record, disk);
 	return all;
 }
@@ -239,7 +248,7 @@ bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
 {
 	while (*cursor < record->count + FIRMWARE_MAX) {
 		uint32_t i = (*cursor)++;
-		if (i < record->count && record->disks[i].to.kind == DISK_FILE)
+		if (i < record->count && is_asked_about(&record->disks[i].to))
 			return disk_kept_path(record, i, out);
 		if (i >= record->count && record->firmware[i - record->count][0] != '\0') {
 			disk_kept_name(record->firmware[i - record->count], record->tag, out);

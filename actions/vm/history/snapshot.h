@@ -63,7 +63,7 @@ void snapshot_reduce_to_peer(struct disk_list *record);
 /* The copy that it has of the drive with that label, or NULL. */
 const struct disk_copy *snapshot_disk(const struct disk_list *record,
                                       const struct guest_state *state, const char *label);
-/* The paths of its copies that are files or folders. Start with *cursor = 0. */
+/* The paths of its copies that are files, folders or in a pool. Start with *cursor = 0. */
 bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
                         char out[DISK_KEPT_PATH_SIZE]);
 /* Makes that copy the source of `disk`. */

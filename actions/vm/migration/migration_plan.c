@@ -235,7 +235,8 @@ static int copy_disk(struct planner *p, const struct vm_need *need, const char *
 	if (vm_is_container(&row->uuid) && disk->to.qcow2)
 		return REFUSE(p->why, "a container's volume must be raw: omit --format");
 	disk->filled = p->local && p->disks.live && !disk->to.qcow2 &&
-	               (disk->to.kind != DISK_FILE || !disk_discards(row->definition, need->label));
+	               ((disk->to.kind != DISK_FILE && !source_is_ceph(disk->to.path)) ||
+	                !disk_discards(row->definition, need->label));
 	size_t used = strlen(p->labels);
 	say(p->labels + used, sizeof p->labels - used, "%s,", need->label);
 	return 0;

@@ -31,7 +31,7 @@ bool migration_disk_changes(CONTEXT, bool old, struct disk_changes *out)
 		return false;
 	for (uint32_t i = 0; i < list.count; i++) {
 		const struct disk_end *end = old ? &list.disks[i].from : &list.disks[i].to;
-		disk_change_to(&out->list[i], end);
+		disk_change_to(context->view, &out->list[i], end);
 	}
 	return true;
 }

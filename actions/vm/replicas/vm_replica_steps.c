@@ -111,6 +111,21 @@ CHECK(vm_may_attach_state)
 	    replicas->state.storage, replicas->state.volume);
 }
 
+static bool loads_from_pool(CONTEXT, char out[DISK_PATH_SIZE])
+{
+	struct step_why ignored;
+	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
+	return row != NULL && fails_over(context) &&
+	       step_argument(context, "without_state") == NULL &&
+	       vm_state_pool(context->view, row, out);
+}
+
+CHECK(vm_may_load_state)
+{
+	char pool[DISK_PATH_SIZE];
+	return loads_from_pool(context, pool) ? STEP_OK : vm_may_attach_state(context, why);
+}
+
 /* ---- commands ---- */
 
 static void add_resource(const struct engine_view *view, const struct drbd_row *resource,
@@ -196,11 +211,25 @@ void vm_call_attach_state(const struct vm_row *row, const struct drbd_row *volum
 	out->input_size = (uint32_t)row->definition.size;
 }
 
+void vm_call_pool_state(const struct vm_row *row, const char *word, const char *pool,
+                        struct command_line *out)
+{
+	driver_ask(out, word, &row->uuid);
+	command_word(out, "%s", pool);
+	memcpy(out->input, row->definition.data, row->definition.size);
+	out->input_size = (uint32_t)row->definition.size;
+}
+
 BUILD(vm_attach_state)
 {
-	const struct drbd_row *volume = state_volume(context, why);
-	const struct vm_row *row = volume == NULL ? NULL : vm_row_now(context, NULL, why);
-	if (row != NULL)
+	char pool[DISK_PATH_SIZE];
+	bool in_pool = loads_from_pool(context, pool);
+	const struct drbd_row *volume = in_pool ? NULL : state_volume(context, why);
+	const struct vm_row *row =
+	    volume == NULL && !in_pool ? NULL : vm_row_now(context, NULL, why);
+	if (row != NULL && in_pool)
+		vm_call_pool_state(row, "load-state", pool, out);
+	else if (row != NULL)
 		vm_call_attach_state(row, volume, fails_over(context) ? "failover" : "start", out);
 	return row != NULL;
 }

@@ -14,6 +14,8 @@
 void vm_replicas_add(const struct engine_view *view, const struct vm_replicas *replicas,
                      node_id node, bool with_state, struct command_line *out);
 /* `mode` is described in node/hand/virt/state/state_mirror.h. */
+void vm_call_pool_state(const struct vm_row *row, const char *word, const char *pool,
+                        struct command_line *out);
 void vm_call_attach_state(const struct vm_row *row, const struct drbd_row *volume, const char *mode,
                           struct command_line *out);
 
@@ -22,6 +24,7 @@ CHECK(vm_has_replicas);
 CHECK(vm_may_promote);
 CHECK(vm_must_demote);
 CHECK(vm_may_attach_state);
+CHECK(vm_may_load_state); /* also from a Ceph pool */
 CHECK(vm_must_detach_state);
 BUILD(vm_promote);
 BUILD(vm_demote);
@@ -55,7 +58,7 @@ JUDGE(vm_replicas_released);
 	REPLICA_STEP("promote its state volume", target, vm_may_attach_state,                      \
 	             .act = {vm_promote_state, drbd_call_done},                                    \
 	             .undo = {vm_detach_state, vm_replicas_released}),                             \
-	    REPLICA_STEP("load its UEFI variables and TPM state", target, vm_may_attach_state,     \
+	    REPLICA_STEP("load its UEFI variables and TPM state", target, vm_may_load_state,       \
 	                 .act = {vm_attach_state, vm_did}, .harmless = true)
 
 /* On both hosts, around a live migration. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_access.h"
+#include "actions/storage/drivers/driver.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -133,10 +134,29 @@ bool vm_state_is_replicated(const struct engine_view *view, const struct vm_seen
 	struct drbd_row resource;
 	struct vm_need need;
 	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
-		if (is_needed_disk(&need) && drbd_of_path(view, need.source, &resource, NULL))
+		if (is_needed_disk(&need) && (drbd_of_path(view, need.source, &resource, NULL) ||
+		                              storage_ceph_access(view, need.source) != NULL))
 			return true;
 	}
 	return false;
+}
+
+bool vm_state_pool(const struct engine_view *view, const struct vm_row *row,
+                   char out[DISK_PATH_SIZE])
+{
+	struct vm_needs needs;
+	struct vm_need need;
+	bool local_state = false;
+	out[0] = '\0';
+	vm_needs_written(row->definition, &needs);
+	for (uint32_t cursor = 0; vm_needs_next(&needs, &cursor, &need);) {
+		local_state |= vm_need_is_state(&need) && !need_is_shared(view, &need);
+		if (out[0] == '\0' && is_needed_disk(&need) &&
+		    storage_ceph_access(view, need.source) != NULL)
+			say(out, DISK_PATH_SIZE, "%.*s", (int)strcspn(need.source, "/"),
+			    need.source);
+	}
+	return local_state && out[0] != '\0' && !vm_replicas_of(view, row)->needs_state;
 }
 
 bool replica_state_owner(const struct drbd_row *resource, struct vm_uuid *out)

@@ -9,6 +9,7 @@
 #define ESSAIM_VM_REPLICAS_H
 
 #include "actions/drbd/drbd_rows.h"
+#include "actions/storage/disk_list.h"
 #include "proto/records/vm.h"
 
 #define VM_REPLICAS_MAX 24 /* their rows must fit one command's input */
@@ -34,6 +35,10 @@ bool vm_uses_replica(const struct engine_view *view, const struct vm_row *machin
 bool vm_replicas_outdated_on(const struct engine_view *view, const struct vm_replicas *replicas,
                              node_id node);
 bool vm_state_is_replicated(const struct engine_view *view, const struct vm_seen *vm);
+/* The Ceph pool, "rbd:POOL", that has the copy of its state. False: it needs none, or DRBD has it.
+ */
+bool vm_state_pool(const struct engine_view *view, const struct vm_row *row,
+                   char out[DISK_PATH_SIZE]);
 /* False: the resource is not a state volume. */
 bool replica_state_owner(const struct drbd_row *resource, struct vm_uuid *out);
 

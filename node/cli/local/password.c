@@ -11,6 +11,7 @@
 #include "proto/crypto/seal.h"
 
 #define LINE_SIZE (PASSWORD_MAX + 8) /* The daemon refuses a password that fills it. */
+#define KEYRING_WORD_SIZE 128
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Each of these returns NULL, or why there is no password. */
@@ -101,5 +102,52 @@ int prepare_repository_passwords(struct invocation *in, struct failure *f)
 		return CODE_DONE;
 	failure_set(f, CODE_USAGE, "cannot read the password", why);
 	failure_hint(f, "essaim help repository add");
+	return CODE_USAGE;
+}
+
+/* A keyring has lines "[client.NAME]" and "key = KEY". Any other file has only the key. */
+static const char *read_ceph_key(FILE *file, const char *user, char out[LINE_SIZE])
+{
+	char line[LINE_SIZE], word[KEYRING_WORD_SIZE], section[KEYRING_WORD_SIZE] = "";
+	unsigned found = 0;
+	user += strncmp(user, "client.", strlen("client.")) == 0 ? strlen("client.") : 0;
+	while (fgets(line, sizeof line, file) != NULL) {
+		if (sscanf(line, " [client.%127[^]]]", section) == 1 ||
+		    sscanf(line, " [%127[^]]]", section) == 1)
+			continue;
+		bool wanted = section[0] == '\0' || user[0] == '\0' || strcmp(section, user) == 0;
+		if (wanted &&
+		    (sscanf(line, " key = %127s", word) == 1 ||
+		     (section[0] == '\0' && sscanf(line, " %127[^# \t\r\n]", word) == 1))) {
+			snprintf(out, LINE_SIZE, "%s", word);
+			found++;
+		}
+	}
+	bytes_wipe(line, sizeof line);
+	bytes_wipe(word, sizeof word);
+	return found == 1   ? NULL
+	       : found == 0 ? "the file has no key of that client: ceph auth get-key prints one"
+	                    : "the file has more than one key: ceph auth get-key prints one";
+}
+
+int prepare_ceph_key(struct invocation *in, struct failure *f)
+{
+	char key[LINE_SIZE] = "";
+	const char *name = json_string_value(json_member(in->args, "key_file"));
+	if (name == NULL)
+		return CODE_DONE;
+	FILE *file = strcmp(name, "-") == 0 ? stdin : fopen(name, "re");
+	const char *why =
+	    file == NULL ? strerror(errno) : read_ceph_key(file, json_text(in->args, "user"), key);
+	if (file != NULL && file != stdin)
+		fclose(file);
+	if (why == NULL && json_object_set_new(in->args, "ceph_key", json_string(key)) < 0)
+		why = "it is not UTF-8 text";
+	bytes_wipe(key, sizeof key);
+	json_object_del(in->args, "key_file");
+	if (why == NULL)
+		return CODE_DONE;
+	failure_set(f, CODE_USAGE, "cannot read the key", why);
+	failure_hint(f, "essaim help storage %s", in->command->verb);
 	return CODE_USAGE;
 }

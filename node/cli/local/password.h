@@ -12,5 +12,6 @@ int prepare_changed_password(struct invocation *in, struct failure *f);
 
 /* Reads the files that `repository add` names. */
 int prepare_repository_passwords(struct invocation *in, struct failure *f);
+int prepare_ceph_key(struct invocation *in, struct failure *f);
 
 #endif

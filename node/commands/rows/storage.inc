@@ -1,4 +1,8 @@
 /* Storages and volumes: rows of the table in node/commands/commands.c. */
+#define CEPH_MONITORS {"monitors", "A,B,C", "monitors", OPTION_TEXT, NULL, "rbd: the addresses or names of Ceph's monitors"}
+#define CEPH_KEY_FILE {"key-file", "FILE", "key_file", OPTION_TEXT, NULL, "rbd: the client's key or keyring; - for standard input"}
+#define TAKES_CEPH_KEY .prepare = CLIENT(prepare_ceph_key), .cli_only = "key_file", \
+	.api_only = {API_TEXT("ceph_key", "rbd: the client's key")}
 	{
 		.noun = "storage", .verb = "list", .bare = true,
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"}},
@@ -33,11 +37,14 @@
 	{
 		.noun = "storage", .verb = "add", .writes = true, .verify = "essaim storage list",
 		.arguments = {STORAGE_NAME},
-		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "its type; required"},
+		.options = {{"type", "dir|nfs|zfs|rbd|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "its type; required"},
 			    {"path", "PATH", "path", OPTION_TEXT, NULL, "dir, nfs: the folder"},
 			    {"source", "SERVER:/EXPORT", "source", OPTION_TEXT, NULL, "nfs: the export that is mounted on the folder"},
 			    {"vg", "VG", "vg", OPTION_TEXT, NULL, "lvm, lvm-thin, drbd-lvm: the volume group"},
-			    {"pool", "POOL", "pool", OPTION_TEXT, NULL, "lvm-thin: its thin pool; zfs: POOL/DATASET"},
+			    {"pool", "POOL", "pool", OPTION_TEXT, NULL, "lvm-thin: its thin pool; zfs: POOL/DATASET; rbd: Ceph's pool"},
+			    CEPH_MONITORS,
+			    {"user", "NAME", "user", OPTION_TEXT, NULL, "rbd: the name of the Ceph client"},
+			    CEPH_KEY_FILE,
 			    {"resource", "RESOURCE", "resource", OPTION_TEXT, NULL, "drbd-lvm: the DRBD resource that holds the volume group"},
 			    {"on", "STORAGE", "on", OPTION_TEXT, NULL, "drbd: the lvm or lvm-thin storage that holds the copies"},
 			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "drbd: the replication network; default: the cluster's"},
@@ -58,11 +65,16 @@
 			"by its UUID, and a drbd-lvm storage by its DRBD resource.\n"
 			"\n"
 			"A storage of type drbd has exactly two nodes. Each of its volumes is a DRBD\n"
-			"resource, which essaim builds from a logical volume on each node.",
+			"resource, which essaim builds from a logical volume on each node.\n"
+			"\n"
+			"A storage of type rbd is a pool of an existing Ceph cluster. One host checks the\n"
+			"key's rights. Its hosts need the packages ceph-common and qemu-block-extra.",
 		.examples = {{"essaim storage add fast --type lvm --vg vg0", "each node's own vg0"},
 			     {"essaim storage add vms --type nfs --path /srv/vms --source nas:/vms", NULL},
 			     {"essaim storage add mirror --type drbd --nodes a,b --on fast", NULL},
-			     {"essaim storage add r0 --type drbd-lvm --resource r0 --vg vg_r0 --nodes a,b", NULL}},
+			     {"essaim storage add r0 --type drbd-lvm --resource r0 --vg vg_r0 --nodes a,b", NULL},
+			     {"essaim storage add pool --type rbd --monitors m1,m2,m3 --pool vms --user essaim --key-file key", NULL}},
+		TAKES_CEPH_KEY,
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/storages", NULL}, .result = "Outcome",
 		.operation = true,
@@ -73,8 +85,9 @@
 		.options = {{"nodes", "A,B|all", "nodes", OPTION_TEXT, NULL, "the nodes that have the storage"},
 			    {"shared", "yes|no", "shared", OPTION_CHOICE, NULL, "dir, lvm: whether all its nodes access the same data"},
 			    {"network", "NETWORK", "network", OPTION_TEXT, NULL, "drbd: replicate over this network, or 'cluster' for the cluster addresses"},
+			    CEPH_MONITORS, CEPH_KEY_FILE,
 			    DETACH, DRY_RUN},
-		.summary = "change a storage's nodes or network, or whether it is shared",
+		.summary = "change a storage's nodes, network or key, or whether it is shared",
 		.help = "The data on the storage is not touched. To change its type or location, remove\n"
 			"the storage and add it again.\n\n"
 			"--network reconnects each volume while its machine runs, without a full resync. If\n"
@@ -82,6 +95,7 @@
 		.examples = {{"essaim storage set fast --nodes a,b,c", NULL},
 			     {"essaim storage set mirror --network 10.0.2.0/24", NULL},
 			     {"essaim storage set iso --shared yes", "creates the marker file in its folder"}},
+		TAKES_CEPH_KEY,
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/storages/{name}", NULL}, .result = "Outcome",
 		.operation = true,

@@ -77,7 +77,7 @@ static void note_zeros(struct filler *f, uint64_t end)
 static void find_chunks(struct filler *f, const char *path)
 {
 	struct thin_volume thin;
-	write_stamp(f->image.fd); /* It flushes what an earlier attempt has left in the cache. */
+	image_stamp(&f->image); /* It flushes what an earlier attempt has left in the cache. */
 	bool known = thin_find(path, &thin) && thin_extent(&thin, &f->mapped_bytes);
 	f->chunk_bytes = known ? thin.chunk_bytes : 1;
 	if (!known)

@@ -17,7 +17,7 @@
  *                   joins a channel to one of libvirt's sockets. Only with `disks` does it read
  *                   the list, and then it ends when a target runs short of space
  *
- * node/hand/import/import.h has further words.
+ * node/hand/import/import.h and node/hand/volume/pool.h have further words.
  *
  * It exits with an enum copy_exit. Every word can be interrupted and repeated. Functions here do
  * not return on failure.

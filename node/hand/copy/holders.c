@@ -9,8 +9,10 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include "node/hand/ceph/client.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/stamp.h"
+#include "node/hand/volume/pool.h"
 
 /* QEMU announces its use of an image by locks on these bytes. They also work across NFS. */
 #define QEMU_READS 100
@@ -19,6 +21,8 @@
 
 #define ATTEMPTS 20
 #define ATTEMPT_US 100000
+#define CEPH_ATTEMPTS 6
+#define CEPH_ATTEMPT_US 400000
 
 static bool is_locked(int fd, off_t byte)
 {
@@ -53,8 +57,26 @@ static bool is_held(const char *path, bool by_readers)
 	return held;
 }
 
+/* A client cannot be told from a reader. Only this host's own copies are known to be harmless. */
+static void require_no_client(const char *source, bool but_exports)
+{
+	size_t clients = 0;
+	for (int attempt = 0; attempt < CEPH_ATTEMPTS; attempt++, usleep(CEPH_ATTEMPT_US)) {
+		rbd_check(ceph_image_clients(source, but_exports, &clients));
+		if (clients == 0)
+			return;
+	}
+	fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+	          "'%s' is in use, or its user died less than 30 seconds ago: rbd status %s",
+	          source, CEPH_SPEC(source));
+}
+
 static void require_free(const char *path, bool of_readers)
 {
+	if (source_is_ceph(path)) {
+		require_no_client(path, !of_readers);
+		return;
+	}
 	for (int attempt = 1; is_held(path, of_readers); attempt++) {
 		if (attempt == ATTEMPTS)
 			fail_with(CAUSE_EXIT(CAUSE_IN_USE),

@@ -10,8 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actions/engine/verb.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/secondary.h"
+#include "node/hand/volume/pool.h"
+#include "proto/text/text.h"
 
 #define STATUS_SPAN ((uint64_t)1 << 26) /* of one question to qemu-nbd */
 
@@ -20,7 +23,9 @@
 static void check_nbd(const struct image *image, const char *action, int64_t status)
 {
 	if (status < 0)
-		fail("cannot %s '%s' with qemu-nbd: %s", action, image->title, nbd_get_error());
+		fail("cannot %s '%s' with qemu-nbd: %s%s", action, image->title, nbd_get_error(),
+		     image->on_ceph[0] != '\0' ? "; Ceph may be full, or not answer: ceph status"
+		                               : "");
 }
 
 const char *image_qcow2_options(const char *path)
@@ -69,6 +74,22 @@ static void start_nbd(struct image *image, const char *path, const char *option)
 	image->size_bytes = (uint64_t)size;
 }
 
+static void open_on_ceph(const char *source, const char *title, bool writable, struct image *out)
+{
+	*out = (struct image){.title = title, .fd = -1, .direct_fd = -1, .nbd = nbd_create()};
+	say(out->on_ceph, sizeof out->on_ceph, "%s", source);
+	rbd_check(ceph_export_open(source, writable, &out->export));
+	check_nbd(
+	    out, "open",
+	    out->nbd == NULL ? -1 : nbd_add_meta_context(out->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION));
+	int64_t size =
+	    nbd_connect_socket(out->nbd, out->export.socket) < 0 ? -1 : nbd_get_size(out->nbd);
+	if (size < 0)
+		rbd_check(ceph_export_close(source, &out->export));
+	check_nbd(out, "open", size);
+	out->size_bytes = (uint64_t)size;
+}
+
 static void open_plain(const char *path, const char *title, int flags, struct image *out)
 {
 	int fd = open(path, flags | O_CLOEXEC);
@@ -82,6 +103,14 @@ static void open_plain(const char *path, const char *title, int flags, struct im
 void image_open_source(const char *path, bool qcow2, struct image *out)
 {
 	struct secondary copy;
+	if (source_is_ceph(path)) {
+		if (qcow2)
+			fail("'%s' holds a qcow2 image, but essaim reads only raw disks from Ceph",
+			     path);
+		require_no_writer(path);
+		open_on_ceph(path, path, false, out);
+		return;
+	}
 	bool secondary = secondary_find(path, &copy);
 	const char *data = secondary ? copy.backing : path;
 	open_plain(data, path, O_RDONLY, out);
@@ -97,6 +126,10 @@ void image_open_source(const char *path, bool qcow2, struct image *out)
 
 void image_open_changing(const char *path, struct image *out)
 {
+	if (source_is_ceph(path)) {
+		open_on_ceph(path, path, false, out);
+		return;
+	}
 	open_plain(path, path, O_RDONLY, out);
 	out->direct_fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 	if (out->direct_fd < 0 && disk_path_is_device(path))
@@ -106,6 +139,10 @@ void image_open_changing(const char *path, struct image *out)
 void image_open_target(const char *path, const char *title, bool qcow2, struct image *out)
 {
 	require_no_writer(path);
+	if (source_is_ceph(path)) {
+		open_on_ceph(path, title, true, out);
+		return;
+	}
 	open_plain(path, title, O_RDWR | (disk_path_is_device(path) ? O_EXCL : O_NOFOLLOW), out);
 	if (qcow2) {
 		start_nbd(out, path, "--cache=writeback");
@@ -115,8 +152,21 @@ void image_open_target(const char *path, const char *title, bool qcow2, struct i
 	out->direct_fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 }
 
+/* Ceph updates this time at most once a minute, so the check for other clients matters more. */
+static uint64_t stamp_on_ceph(const char *source)
+{
+	json_t *info = NULL;
+	rbd_check(ceph_image_info(source, &info));
+	const char *time = json_string_value(json_object_get(info, "modify_timestamp"));
+	uint64_t stamp = text_hash(time != NULL ? time : "", 0);
+	json_decref(info);
+	return stamp;
+}
+
 uint64_t image_stamp(const struct image *image)
 {
+	if (image->on_ceph[0] != '\0')
+		return stamp_on_ceph(image->on_ceph);
 	return image->secondary ? secondary_stamp(image->title) : write_stamp(image->fd);
 }
 
@@ -126,6 +176,8 @@ void image_close(struct image *image)
 		nbd_shutdown(image->nbd, 0);
 		nbd_close(image->nbd);
 	}
+	if (image->on_ceph[0] != '\0')
+		ceph_export_close(image->on_ceph, &image->export);
 	if (image->direct_fd >= 0)
 		close(image->direct_fd);
 	close(image->fd);

@@ -1,10 +1,12 @@
 /*
- * image.h: reads and writes a file or device, or through qemu-nbd the disk in a qcow2 image.
+ * image.h: reads and writes a file or device, or through qemu-nbd the disk in a qcow2 image
+ * or an image of Ceph.
  * Two threads may use one image. No function returns on failure.
  */
 #ifndef ESSAIM_IMAGE_H
 #define ESSAIM_IMAGE_H
 
+#include "node/hand/ceph/client.h"
 #include "proto/words.h"
 
 #define IMAGE_BLOCK                                                                                \
@@ -20,6 +22,9 @@ struct image {
 	struct nbd_handle *nbd;
 	uint64_t size_bytes;
 	bool secondary; /* `title` is a DRBD Secondary, and `fd` its backing volume */
+	char on_ceph[VOLUME_NAME_MAX * 2 +
+	             8]; /* its source, if `export` serves it; `fd` is -1 then */
+	struct ceph_export export;
 };
 
 struct image_window {

@@ -8,6 +8,7 @@
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/import/import.h"
+#include "node/hand/volume/pool.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
@@ -56,6 +57,8 @@ int main(int argc, char **argv)
 	static struct disk_list list;
 	uint64_t index;
 	signal(SIGPIPE, SIG_IGN);
+	if (argc >= 3 && strcmp(argv[1], "pool") == 0)
+		return pool_main(argv + 2);
 	if (import_main(argc, argv, read_list))
 		return COPY_DONE;
 	if (argc >= 3 && strcmp(argv[1], "forward") == 0) {

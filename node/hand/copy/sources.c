@@ -10,7 +10,7 @@
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "node/hand/copy/secondary.h"
-#include "node/hand/volume/volume.h"
+#include "node/hand/volume/pool.h"
 #include "proto/text/shell.h"
 
 static void inspect_size(struct disk_copy *disk)
@@ -100,7 +100,9 @@ void sources_inspect(const struct disk_list *list)
 		disk.verbatim = disk.from.qcow2 == disk.to.qcow2;
 		if (disk.from.kind == DISK_LVM)
 			logical_inspect(list, &disk);
-		if (disk.from.kind != DISK_LVM || !disk.shares) /* It may stay inactive. */
+		if (disk.from.kind == DISK_POOLED || source_is_ceph(disk.from.path))
+			pool_inspect(list, &disk);
+		else if (disk.from.kind != DISK_LVM || !disk.shares) /* It may stay inactive. */
 			inspect_contents(list, &disk);
 		if (disk.padded)
 			disk.size_bytes = list->disks[i].size_bytes;

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "actions/storage/disk_list.h"
 #include "actions/vm/definition/vm_options.h"
 #include "node/hand/import/guest.h"
 #include "node/hand/virt/edit/guest_xml.h"
@@ -101,9 +102,9 @@ static xmlNodePtr add_disk(struct writer *w, const json_t *disk, const char *bus
 	bool stays = json_truth(disk, "in_place");
 	const char *path = stays ? json_text(disk, "path") : "/imported";
 	/* Any block device may lie on DRBD. */
-	xmlNodePtr node =
-	    device_add_new(w->document, json_pack("{s:s, s:s, s:b}", "disk", path, "bus", bus,
-	                                          "replicated", begins_with(path, "/dev/")));
+	xmlNodePtr node = device_add_new(
+	    w->document, json_pack("{s:s, s:s, s:b}", "disk", path, "bus", bus, "replicated",
+	                           begins_with(path, "/dev/") && !source_is_zvol(path)));
 	if (stays)
 		node_set(node_child(node, "driver"), "type", json_text(disk, "format"));
 	if (!json_truth(disk, "discard"))

@@ -208,6 +208,12 @@ static json_t *list_copies(const struct source *source)
 			              "from", json_text(disk, "storage"), "to",
 			              json_text(disk, "to"), "size", size, "data",
 			              data < size ? data : size));
+		else if (source_is_ceph(json_text(disk, "path")) ||
+		         source_is_zvol(json_text(disk, "path")))
+			json_array_append_new(copies,
+			                      json_pack("{s:s, s:s, s:I}", "device",
+			                                json_text(disk, "device"), "in_place",
+			                                json_text(disk, "path"), "size", size));
 		json_object_del(disk, "extents");
 	}
 	return copies;

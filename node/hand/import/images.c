@@ -10,8 +10,10 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/common/child.h"
 #include "node/hand/import/import.h"
+#include "node/hand/volume/pool.h"
 
 #define DESCRIPTOR_MAX (256 * 1024)
 #define CHECK_FOUND_LEAKS 3 /* Leaked clusters lose no data. */
@@ -169,6 +171,13 @@ void image_examine(json_t *disk)
 	struct image_header header = {"raw", 0, false};
 	uint64_t bytes;
 	size_t size;
+	if (source_is_ceph(json_text(disk, "path"))) {
+		put_text(disk, "format", "raw");
+		put_number(disk, "size_bytes",
+		           pool_require(json_text(disk, "path"), "").size_bytes);
+		put_number(disk, "data_bytes", rbd_kind.data_bytes(json_text(disk, "path")));
+		return;
+	}
 	int fd = open_source(json_text(disk, "path"), &bytes);
 	char *start = read_start(fd, (uint64_t)json_number(disk, "offset"), IMAGE_HEAD, &size);
 	const char *named = json_text(disk, "format");
@@ -305,12 +314,32 @@ static void take_progress(const void *context, const char *line)
 		p->done(p->target, (unsigned)strtoul(strchr(line, '(') + 1, NULL, 10));
 }
 
+static void convert_to_ceph(const json_t *disk, const char *name, const struct progress *progress)
+{
+	char said[400], to[CEPH_OPTIONS_SIZE];
+	const char *target = progress->target->on_ceph;
+	struct ceph_export export;
+	rbd_check(ceph_export_open(target, true, &export));
+	int code = run_qemu_img(WORDS(QEMU_IMG, "convert", CEPH_CONVERT_OPTIONS, name,
+	                              ceph_export_options(&export, to)),
+	                        '\r', take_progress, progress, said);
+	close(export.socket);
+	if (code != 0)
+		fail("cannot copy %s: %s", json_text(disk, "device"), said);
+	rbd_check(ceph_export_close(target, &export));
+}
+
 void image_convert(const json_t *disk, const struct target *target,
                    void (*done)(const struct target *, unsigned))
 {
 	char said[400], to[32];
 	require_sound(disk);
 	char *name = qemu_name(disk);
+	if (target->on_ceph[0] != '\0') {
+		convert_to_ceph(disk, name, &(struct progress){target, done});
+		free(name);
+		return;
+	}
 	int inherited = dup(target->fd);
 	say(to, sizeof to, "/proc/self/fd/%d", inherited);
 	if (run_qemu_img(WORDS(QEMU_IMG, "convert", "-n", "-p", "-O", "raw", name, to,

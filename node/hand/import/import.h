@@ -145,6 +145,8 @@ void manifest_compare(void);
 struct target {
 	const json_t *disk; /* in the guest */
 	int fd;
+	char on_ceph[DISK_KEPT_PATH_SIZE]; /* or empty; `fd` is -1 then */
+	struct image *image;               /* that image, once it is written without qemu-img */
 	uint64_t size_bytes;
 	bool zeroed, filled;
 	uint64_t zeros_from, zeros_to; /* not written yet */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/import/import.h"
 #include "node/hand/volume/volume.h"
 #include "proto/text/shell.h"
@@ -79,6 +80,16 @@ static void enter_subvolume(char path[PATH_MAX])
 	say(path + size, PATH_MAX - size, "/disk.raw");
 }
 
+/* Without a storage for that pool, the image must be mapped. So must a container's. */
+static bool find_on_ceph(const struct locator *l, const json_t *place, const char *name,
+                         char out[PATH_MAX])
+{
+	say(out, PATH_MAX, CEPH_PREFIX "%s/%s",
+	    json_member(place, "pool") != NULL ? json_text(place, "pool") : "rbd", name);
+	return !is_container(l->guest) && json_member(place, "namespace") == NULL &&
+	       ceph_access_of(out) != NULL;
+}
+
 bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, bool cd,
                     char out[PATH_MAX])
 {
@@ -95,6 +106,8 @@ bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, 
 		    json_text(place, "mountpoint")[0] == '/' ? json_text(place, "mountpoint")
 		                                             : folder,
 		    name);
+	} else if (same_word(type, "rbd") && !cd && find_on_ceph(l, place, name, out)) {
+		return true;
 	} else if (same_word(type, "zfspool") || same_word(type, "rbd")) {
 		say(out, PATH_MAX, "/dev/%s/%s/%s", same_word(type, "rbd") ? "rbd" : "zvol",
 		    json_member(place, "pool") != NULL ? json_text(place, "pool") : "rbd", name);
@@ -153,6 +166,8 @@ static bool find_file(const struct locator *l, json_t *drive, bool cd, char out[
 		     l->storages == NULL ? "needs Proxmox's storage.cfg"
 		                         : "storage.cfg does not give a path",
 		     base_name(volume));
+	if (known && source_is_ceph(out))
+		return true;
 	if (known && !begins_with(out, "/dev/"))
 		require_no_link(drive, out);
 	return known && is_file(out);

@@ -357,7 +357,8 @@ void read_storages(struct reader *r, char *text)
 			            ? json_member(places, value)
 			            : NULL;
 		} else if (same_word(line, "path") || same_word(line, "vgname") ||
-		           same_word(line, "pool") || same_word(line, "mountpoint")) {
+		           same_word(line, "pool") || same_word(line, "namespace") ||
+		           same_word(line, "mountpoint")) {
 			put_text(place, line, value);
 		}
 	}

@@ -12,13 +12,16 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "node/hand/copy/image.h"
 #include "node/hand/import/import.h"
+#include "node/hand/volume/pool.h"
 
 #define SCRATCH "/var/tmp"
 #define WRITE_BEHIND (32 << 20)
+#define WRITTEN_TO "'%s' was written to during the copy: shut its guest down and try again"
 
 static struct target targets[DISKS_MAX + 2]; /* The disks come first, then the firmware's state. */
-static size_t target_count;
+static size_t target_count, first_state;
 static uint64_t done_bytes, total_bytes;
 static bool has_checksums; /* The archive may have a manifest. */
 
@@ -40,8 +43,24 @@ static uint64_t size_of(const struct target *t)
 
 /* ---- writing ---- */
 
-static void write_at(const struct target *t, const void *data, size_t size, uint64_t offset)
+static void write_to_ceph(struct target *t, struct bytes data, uint64_t offset)
 {
+	static struct image images[DISKS_MAX];
+	if (t->image == NULL) {
+		t->image = &images[t - targets];
+		image_open_target(t->on_ceph, t->on_ceph, false, t->image);
+	}
+	for (size_t at = 0; at < data.size; at += IMAGE_WINDOW)
+		image_write(t->image, offset + at,
+		            (struct bytes){data.data + at, smaller(data.size - at, IMAGE_WINDOW)});
+}
+
+static void write_at(struct target *t, const void *data, size_t size, uint64_t offset)
+{
+	if (t->on_ceph[0] != '\0') {
+		write_to_ceph(t, (struct bytes){data, size}, offset);
+		return;
+	}
 	for (size_t at = 0; at < size;) {
 		ssize_t written =
 		    pwrite(t->fd, (const char *)data + at, size - at, (off_t)(offset + at));
@@ -61,6 +80,8 @@ static void flush_zeros(struct target *t)
 	first = first < to ? first : to;
 	last = last > first ? last : first;
 	uint64_t range[2] = {first, last - first};
+	if (from == to)
+		return;
 	write_at(t, zeros, first - from, from);
 	write_at(t, zeros, to - last, last);
 	if (last > first &&
@@ -138,15 +159,43 @@ static void convert(const json_t *image, struct target *t)
 	t->filled = true;
 }
 
+static void copy_from_ceph(struct target *t)
+{
+	static struct image_window window;
+	struct image source;
+	image_open_source(json_text(t->disk, "path"), false, &source);
+	uint64_t stamp = image_stamp(&source), end = smaller(source.size_bytes, size_of(t));
+	for (uint64_t at = 0, size = 0; at < end; at += size) {
+		size = image_hole(&source, at);
+		if (size > 0) {
+			put_zeros(t, at, at + size);
+			continue;
+		}
+		size = smaller(end - at, IMAGE_WINDOW);
+		put_data(t, image_read_back(&source, at, size, &window), size, at);
+		show_progress(at);
+	}
+	put_zeros(t, end, t->size_bytes);
+	require_no_writer(source.title);
+	if (image_stamp(&source) != stamp)
+		fail(WRITTEN_TO, source.title);
+	image_close(&source);
+	done_bytes += size_of(t);
+	t->filled = true;
+}
+
 static void copy_image(struct target *t)
 {
 	uint64_t size;
+	if (source_is_ceph(json_text(t->disk, "path"))) {
+		copy_from_ceph(t);
+		return;
+	}
 	int fd = open_source(json_text(t->disk, "path"), &size);
 	uint64_t stamp = write_stamp(fd);
 	convert(t->disk, t);
 	if (write_stamp(fd) != stamp)
-		fail("'%s' was written to during the copy: shut its guest down and try again",
-		     json_text(t->disk, "path"));
+		fail(WRITTEN_TO, json_text(t->disk, "path"));
 	close(fd);
 }
 
@@ -330,28 +379,49 @@ static void unpack_vma(struct stream *s)
 
 /* ---- all disks ---- */
 
+static void open_target(const char *path, const struct disk_end *end, struct target *t)
+{
+	if (source_is_ceph(path)) {
+		say(t->on_ceph, sizeof t->on_ceph, "%s", path);
+		rbd_check(ceph_image_size(path, &t->size_bytes));
+		return;
+	}
+	t->fd = open(path, O_RDWR | O_CLOEXEC | (end->kind == DISK_FILE ? O_NOFOLLOW : 0));
+	off_t size = t->fd < 0 ? -1 : lseek(t->fd, 0, SEEK_END);
+	if (size < 0)
+		fail_errno("open", end->path);
+	t->size_bytes = (uint64_t)size;
+}
+
+static void close_target(struct target *t)
+{
+	if (t->image != NULL) {
+		image_sync(t->image);
+		image_close(t->image);
+	}
+	flush_zeros(t);
+	if (t->fd >= 0 && fsync(t->fd) < 0)
+		fail_errno("write the disk", json_text(t->disk, "device"));
+}
+
 static void open_targets(const json_t *guest, const struct disk_list *list)
 {
 	char path[DISK_KEPT_PATH_SIZE];
 	const json_t *states = json_member(guest, "firmware_state");
-	for (uint32_t i = 0; i < list->count; i++) {
+	for (uint32_t i = 0; i < list->count && !list->disks[i].adopts; i++) {
 		const struct disk_copy *copy = &list->disks[i];
-		const json_t *disk = json_array_get(json_member(guest, "disks"), i);
+		struct target *t = &targets[target_count++];
+		*t = (struct target){.disk = json_array_get(json_member(guest, "disks"), i),
+		                     .fd = -1,
+		                     .zeroed =
+		                         copy->to.kind == DISK_FILE || copy->to.kind == DISK_POOLED,
+		                     .space = {.disks = copy, .count = disk_is_thin(copy)}};
 		target_find(list, i, path);
-		int fd =
-		    open(path, O_RDWR | O_CLOEXEC | (copy->to.kind == DISK_FILE ? O_NOFOLLOW : 0));
-		off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
-		if (size < 0)
-			fail_errno("open", copy->to.path);
-		if (disk == NULL || size < json_number(disk, "size_bytes"))
+		open_target(path, &copy->to, t);
+		if (t->disk == NULL || t->size_bytes < size_of(t))
 			fail("'%s' is smaller than its source", copy->to.path);
-		targets[target_count++] =
-		    (struct target){.disk = disk,
-		                    .fd = fd,
-		                    .size_bytes = (uint64_t)size,
-		                    .zeroed = copy->to.kind == DISK_FILE,
-		                    .space = {.disks = copy, .count = disk_is_thin(copy)}};
 	}
+	first_state = target_count;
 	for (size_t i = 0; i < json_array_size(states); i++) {
 		const json_t *state = json_array_get(states, i);
 		targets[target_count++] = scratch_target(
@@ -394,11 +464,9 @@ static void unpack_machine(const struct source *source, const struct disk_list *
 		if (!t->filled)
 			fail("the archive is truncated: data of %s is missing",
 			     json_text(t->disk, "device"));
-		flush_zeros(t);
-		if (fsync(t->fd) < 0)
-			fail_errno("write the disk", json_text(t->disk, "device"));
+		close_target(t);
 	}
-	for (size_t i = list->count; i < target_count; i++)
+	for (size_t i = first_state; i < target_count; i++)
 		firmware_stage(&targets[i], list->tag, state_words);
 }
 

@@ -1,5 +1,5 @@
 /*
- * drbd_devices.c: lists the devices that LVM must not open because of DRBD.
+ * drbd_devices.c: lists the devices that LVM must not open because of DRBD, and guests' zvols.
  */
 #include <glob.h>
 #include <stdio.h>
@@ -120,9 +120,23 @@ static bool kernel_has_drbd_devices(void)
 	return any;
 }
 
+/* etc/59-essaim-zvol.rules makes these links. */
+static void hide_zvols(struct hidden_devices *hidden)
+{
+	char path[64];
+	glob_t links;
+	glob("/dev/essaim-zvols/*", 0, NULL, &links);
+	for (size_t i = 0; i < links.gl_pathc; i++) {
+		snprintf(path, sizeof path, "/dev/%s", basename(links.gl_pathv[i]));
+		hide(hidden, path);
+	}
+	globfree(&links);
+}
+
 void hidden_devices_find(bool configured, struct hidden_devices *out)
 {
 	*out = (struct hidden_devices){NULL, 0};
+	hide_zvols(out);
 	if (configured)
 		hide_configured_disks(out);
 	if (!kernel_has_drbd_devices())

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "actions/engine/verb.h"
+#include "actions/storage/disk_list.h"
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/xml_walk.h"
 
@@ -149,7 +150,7 @@ static const char *check(const struct vm_definition *read, const struct containe
 		return "its UUID is not one that 'ct create' has made";
 	if (!vm_name_legal(d->name) || read->too_long)
 		return "its name is not valid, or its disk's path is too long";
-	if (read->disk_count != 1 || d->disk[0] != '/' ||
+	if (read->disk_count != 1 || !disk_source_is_legal(d->disk) ||
 	    !is(read->vm.disks[0].target, CONTAINER_DISK))
 		return "a container has one disk, with an absolute path and the target "
 		       "'" CONTAINER_DISK "'";
@@ -206,7 +207,8 @@ char *container_definition_write(const struct container_definition *definition)
 {
 	char uuid[VM_UUID_TEXT], *xml = NULL;
 	size_t size = 0;
-	bool block = strncmp(definition->disk, "/dev/", strlen("/dev/")) == 0;
+	bool block = strncmp(definition->disk, "/dev/", strlen("/dev/")) == 0 ||
+	             source_is_ceph(definition->disk);
 	FILE *out = open_memstream(&xml, &size);
 	if (out == NULL)
 		return NULL;

@@ -194,6 +194,14 @@ void service_warn(const char *uuid, const char *text);
 /* Ends the caller's wait, and lets go of its descriptors. */
 void service_answer(int code);
 
+/* ---- images of Ceph (rbd_device.c) ---- */
+
+/* The device stays until it is closed and released. */
+int rbd_device_open(const char *source, char out_device[VM_PATH_MAX + 1], int *out_fd);
+bool rbd_device_is(const char *device, const char *source);
+/* Removes all our mappings that are not open. It waits a moment for that of `source`, or "". */
+void rbd_devices_release(const char *source);
+
 /* ---- in the service ---- */
 
 #define SIGNAL_END SIGTERM /* from systemd: shut it down, and do not boot it again */

@@ -13,6 +13,10 @@ static int perform(int argc, char **argv)
 		return service_serve();
 	const struct guest_word *word =
 	    argc > 1 ? guest_word_find(argv[1], (uint32_t)argc - 2) : NULL;
+	if (argc == 2 && strcmp(argv[1], "unmap") == 0) {
+		rbd_devices_release("");
+		return VIRT_DONE;
+	}
 	if (word != NULL && word->all_guests)
 		return all_guests_perform(word, argv);
 	if (word == NULL || argc < 3 || !vm_uuid_parse(argv[2], &uuid) || !vm_is_container(&uuid))

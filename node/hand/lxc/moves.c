@@ -21,10 +21,7 @@ int word_describe(struct task *t)
 
 int word_observe(struct task *t)
 {
-	const char *disk = t->container.definition.disk;
-	return access(disk, F_OK) == 0 || virt_volume_is_inactive(disk)
-	           ? VIRT_DONE
-	           : virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", disk);
+	return virt_disk_exists(t->container.definition.disk);
 }
 
 int word_check(struct task *t)

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "node/hand/copy/changes.h"
 #include "node/hand/lxc/lxc.h"
 
@@ -117,6 +118,8 @@ bool run_device_is_closed(const struct run_record *record)
 		return true;
 	if (record->loop_sequence[0] != '\0')
 		return loop_is_detached(record);
+	if (source_is_ceph(record->volume) && !rbd_device_is(record->device, record->volume))
+		return true;
 	int fd = open(record->device, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0) /* The last is a DRBD Secondary. */
 		return errno == ENOENT || errno == ENXIO || errno == ENODEV || errno == EMEDIUMTYPE;

@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "node/hand/lxc/lxc.h"
 
 #define FILES 3
@@ -200,6 +201,10 @@ static int work_in_child(const char *const *words, int count)
 	int code = child_wait(worker);
 	while (wait(NULL) > 0)
 		continue;
+	for (int i = 2; i < count && i < 4; i++) {
+		if (source_is_ceph(words[i]) && strcmp(words[0], "exec") != 0)
+			rbd_devices_release(words[i]);
+	}
 	return code <= VIRT_AWAY ? code : virt_fail(VIRT_FAILED, "it was interrupted");
 }
 

@@ -299,6 +299,7 @@ static void release(struct run *r)
 	for (useconds_t pause = POLL_US; !run_device_is_closed(&r->record);
 	     pause += pause < 50 * POLL_US ? POLL_US : 0)
 		usleep(pause);
+	rbd_devices_release(r->record.device[0] != '\0' ? r->record.volume : "");
 	if (r->record.cgroup[0] != '\0')
 		run_cgroup_remove(&r->record);
 	unlink(run_path(r->uuid, RUN_RECORD));

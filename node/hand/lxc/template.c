@@ -18,6 +18,7 @@
 #include <unistd.h>
 #include <zstd.h>
 
+#include "actions/storage/disk_list.h"
 #include "node/hand/lxc/tree/id_names.h"
 #include "node/hand/lxc/tree/tree.h"
 
@@ -185,8 +186,9 @@ int template_unpack(const char *uuid, const char *template, const char *volume)
 	struct tree t = {0};
 	struct stat target;
 	const char *suffix = strrchr(volume, '.');
-	bool device = stat(volume, &target) == 0 && S_ISBLK(target.st_mode);
-	if (volume[0] != '/' ||
+	bool device =
+	    source_is_ceph(volume) || (stat(volume, &target) == 0 && S_ISBLK(target.st_mode));
+	if (!disk_source_is_legal(volume) ||
 	    (!device && (suffix == NULL || strcmp(suffix, FILE_VOLUME_SUFFIX) != 0)))
 		return virt_fail(VIRT_USAGE, "%s is not a volume", volume);
 	int code = template != NULL ? template_open(template, true, &t) : VIRT_DONE;
@@ -217,7 +219,7 @@ int template_import(const char *uuid, const char *volume, const char *settings_t
 	                 .shifted = json_is_true(json_object_get(settings, "shifted")),
 	                 .size_bytes =
 	                     (size_t)json_integer_value(json_object_get(settings, "total_bytes"))};
-	if (volume[0] != '/' || !json_is_array(parts))
+	if (!disk_source_is_legal(volume) || !json_is_array(parts))
 		return virt_fail(VIRT_USAGE, "the settings are malformed");
 	differences_begin(uuid);
 	int code = t.from_folders ? old_root_read(parts) : VIRT_DONE;

@@ -18,6 +18,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "node/hand/copy/changes.h"
 #include "node/hand/copy/stamp.h"
 #include "node/hand/lxc/block_trace.h"
@@ -55,6 +56,8 @@ static int find_device(struct tracker *t, uint64_t *out_size)
 {
 	char text[32];
 	struct stat device, volume;
+	if (source_is_ceph(t->record.volume))
+		return virt_fail(VIRT_REFUSED, "the writes to an image of Ceph are not tracked");
 	if (stat(t->record.device, &device) < 0 || stat(t->record.volume, &volume) < 0 ||
 	    !read_attribute(device.st_rdev, "size", text, sizeof text))
 		return fail_errno(VIRT_REFUSED, "examine", t->record.volume);

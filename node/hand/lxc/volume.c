@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "node/hand/lxc/lxc.h"
 
 /* QEMU's locks, which essaim-copy also knows (node/hand/copy/holders.c). They work across NFS. */
@@ -101,6 +102,10 @@ int volume_attach(const char *path, struct run_record *record, int *out_fd)
 {
 	struct stat file;
 	int fd = -1;
+	if (source_is_ceph(path)) {
+		say(record->volume, sizeof record->volume, "%s", path);
+		return rbd_device_open(path, record->device, out_fd);
+	}
 	for (int64_t end = clock_ms() + BUSY_MS;
 	     (fd = open_unused(path)) < 0 && errno == EBUSY && clock_ms() < end;)
 		usleep(POLL_US);
@@ -126,7 +131,8 @@ int volume_mount(const struct run_record *record, const char *place, unsigned lo
 {
 	/* The option in a superblock could be errors=panic. Zeroing the inode tables would punch
 	 * holes into a file whose space is reserved. */
-	bool is_file = strcmp(record->device, record->volume) != 0;
+	bool is_file =
+	    strcmp(record->device, record->volume) != 0 && !source_is_ceph(record->volume);
 	if (mount(record->device, place, "ext4", flags,
 	          is_file ? "errors=remount-ro,noinit_itable" : "errors=remount-ro") == 0)
 		return VIRT_DONE;

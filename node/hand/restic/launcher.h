@@ -1,6 +1,7 @@
 /*
- * launcher.h: essaim-restic runs one command of restic for essaim-backup. systemd starts it in a
- * unit of its own for each connection to RESTIC_SOCKET, which only root can reach.
+ * launcher.h: essaim-restic runs one command of restic or of Ceph's client for a helper of the
+ * hand. systemd starts it in a unit of its own for each connection to RESTIC_SOCKET, which only
+ * root can reach.
  *
  * It takes one request (node/runner/stream_request.h), and answers with restic's exit code:
  *
@@ -11,6 +12,10 @@
  *     fuse         an enum fuse_use
  *     idle_ms      kill restic when it has slept this long in total, and answer RESTIC_IDLE.
  *                  The count begins again whenever its ssh makes progress.
+ *     program      rbd, rados, ceph or qemu-nbd, which runs instead of restic. The stdin of
+ *                  qemu-nbd is the socket on which it listens.
+ *     settings     a text that the program can read from SETTINGS_FD
+ *     finishes     true: it is never interrupted
  *
  * Another message, or the end of the connection, interrupts restic.
  *
@@ -28,6 +33,8 @@
 #define RESTIC_IDLE (-1)
 
 #define FUSE_DEVICE_FD 20 /* restic passes it on to fusermount. */
+#define SETTINGS_FD 21
+#define SETTINGS_FD_TEXT "21"
 
 /* Unless it is FUSE_UNUSED, stdin is /dev/fuse, and an additional first answer confirms its mount.
  */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@
 #include "node/runner/stream_request.h"
 
 #define HELPER STDIN_FILENO
+#define LISTENER_FD 3
 #define WORDS_MAX 512
 #define LINE_SIZE 64
 #define SAMPLE_MS 100
@@ -27,19 +29,35 @@
 struct command {
 	const char *words[WORDS_MAX];
 	json_t *environment;
-	const char *owner;
-	int network, fuse, idle_ms;
+	const char *owner, *program, *settings;
+	int network, fuse, idle_ms, finishes;
 	int root; /* of FUSE_REPOSITORY */
 	bool locks;
 };
+
+static bool choose_program(struct command *command)
+{
+	static const char *const paths[] = {"/usr/bin/rbd", "/usr/bin/rados", "/usr/bin/ceph",
+	                                    "/usr/bin/qemu-nbd"};
+	command->locks = false;
+	for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+		command->words[0] = paths[i];
+		if (strcmp(basename(paths[i]), command->program) == 0)
+			return true;
+	}
+	return false;
+}
 
 static bool read_command(json_t *request, struct command *out)
 {
 	json_t *words;
 	*out = (struct command){.words = {RESTIC_PATH}, .locks = true};
-	if (json_unpack(request, "{s:o, s:o, s:s, s:b, s?i, s?i}", "words", &words, "environment",
-	                &out->environment, "owner", &out->owner, "network", &out->network, "fuse",
-	                &out->fuse, "idle_ms", &out->idle_ms) < 0 ||
+	if (json_unpack(request, "{s:o, s:o, s:s, s:b, s?i, s?i, s?s, s?s, s?b}", "words", &words,
+	                "environment", &out->environment, "owner", &out->owner, "network",
+	                &out->network, "fuse", &out->fuse, "idle_ms", &out->idle_ms, "program",
+	                &out->program, "settings", &out->settings, "finishes",
+	                &out->finishes) < 0 ||
+	    (out->program != NULL && !choose_program(out)) ||
 	    json_array_size(words) + 2 > WORDS_MAX)
 		return false;
 	for (size_t i = 0; i < json_array_size(words); i++) {
@@ -177,17 +195,43 @@ static bool confirm_mount(const struct command *command, int *device)
 	              : chdir(RESTIC_FOLDER) == 0;
 }
 
+static bool provide_settings(const char *text)
+{
+	int fd = memfd_create("settings", MFD_CLOEXEC);
+	return fd >= 0 && dprintf(fd, "%s", text) >= 0 && dup2(fd, SETTINGS_FD) >= 0;
+}
+
+/* qemu-nbd takes its socket as it would from systemd. */
+static pid_t start(const struct command *command, const int streams[REQUEST_STREAMS])
+{
+	char number[LINE_SIZE];
+	struct child_files files = {streams[0], streams[1], streams[2], .inherits = true};
+	pid_t pid = fork();
+	if (pid != 0)
+		return pid;
+	if (command->program != NULL && strcmp(command->program, "qemu-nbd") == 0) {
+		files = (struct child_files){-1, fcntl(files.out, F_DUPFD_CLOEXEC, LISTENER_FD + 1),
+		                             fcntl(files.error, F_DUPFD_CLOEXEC, LISTENER_FD + 1),
+		                             true};
+		snprintf(number, sizeof number, "%d", getpid());
+		setenv("LISTEN_PID", number, 1);
+		setenv("LISTEN_FDS", "1", 1);
+		dup2(streams[0], LISTENER_FD);
+		fcntl(LISTENER_FD, F_SETFD, 0);
+	}
+	child_exec(command->words, files);
+}
+
 static int run(const struct command *command, int streams[REQUEST_STREAMS])
 {
 	static const char *const unlock[] = {RESTIC_PATH, "--no-cache", "unlock", NULL};
-	if (chdir("/") < 0 ||
+	if (chdir("/") < 0 || (command->settings != NULL && !provide_settings(command->settings)) ||
 	    (command->fuse != FUSE_UNUSED && !confirm_mount(command, &streams[0])))
 		return CHILD_NOT_RUN;
-	pid_t pid = child_start(command->words, (struct child_files){streams[0], streams[1],
-	                                                             streams[2], .inherits = true});
+	pid_t pid = start(command, streams);
 	stream_request_close(streams);
 	close(FUSE_DEVICE_FD);
-	int code = wait_for_restic(pid, HELPER, command->idle_ms);
+	int code = wait_for_restic(pid, command->finishes ? -1 : HELPER, command->idle_ms);
 	bool interrupted = code > CHILD_SIGNALED ||
 	                   poll(&(struct pollfd){.fd = HELPER, .events = POLLIN}, 1, 0) > 0;
 	/* Only this host can tell that the lock of an interrupted restic is stale. */

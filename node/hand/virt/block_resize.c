@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/hand/ceph/client.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/volumes.h"
 #include "proto/text/shell.h"
@@ -56,9 +57,15 @@ static char *source_path(virConnectPtr libvirt, xmlXPathContextPtr disk)
 	return path;
 }
 
-static bool source_is(virDomainPtr domain, xmlXPathContextPtr disk, const struct stat *wanted)
+static bool source_is(virDomainPtr domain, xmlXPathContextPtr disk,
+                      const struct grown_volume *volume)
 {
+	char name[TEXT_SIZE];
 	struct stat file;
+	const struct stat *wanted = &volume->identity;
+	if (source_is_ceph(volume->path))
+		return strcmp(text_at(disk, "source[@protocol='rbd']/@name", name),
+		              CEPH_SPEC(volume->path)) == 0;
 	char *path = source_path(virDomainGetConnect(domain), disk);
 	bool exists = path != NULL && stat(path, &file) == 0;
 	free(path);
@@ -99,7 +106,8 @@ static int resize_disk(virDomainPtr domain, xmlXPathContextPtr disk,
 	}
 	if (virDomainGetBlockInfo(domain, target, &info, 0) < 0)
 		return virt_failed();
-	if (info.capacity >= volume->size_bytes)
+	/* QEMU's rbd driver reports the new size before the guest has been told. */
+	if (info.capacity >= volume->size_bytes + source_is_ceph(volume->path))
 		return VIRT_DONE;
 	if (qemu_disks_may_be_inactive(domain))
 		return virt_fail(
@@ -119,7 +127,7 @@ static int resize_layer(virDomainPtr domain, xmlXPathContextPtr layer,
 {
 	char target[TEXT_SIZE];
 	const char *name = virDomainGetName(domain);
-	if (!source_is(domain, layer, &volume->identity))
+	if (!source_is(domain, layer, volume))
 		return VIRT_DONE;
 	if (xmlStrEqual(layer->node->name, (const xmlChar *)"disk"))
 		return resize_disk(domain, layer, volume);
@@ -162,6 +170,9 @@ static int resize_machine(virDomainPtr domain, const struct grown_volume *volume
  */
 static int measure(struct grown_volume *volume, uint64_t at_least)
 {
+	if (!S_ISBLK(volume->identity.st_mode) && !S_ISREG(volume->identity.st_mode))
+		return virt_fail(VIRT_USAGE, "%s is neither a file nor a block device",
+		                 volume->path);
 	int fd = open(volume->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
 	if (fd >= 0)
@@ -173,6 +184,14 @@ static int measure(struct grown_volume *volume, uint64_t at_least)
 	return VIRT_DONE;
 }
 
+static int measure_on_ceph(struct grown_volume *volume)
+{
+	uint64_t size = 0;
+	int error = ceph_image_size(volume->path, &size);
+	volume->size_bytes = size;
+	return error == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
+}
+
 int virt_grow(virConnectPtr libvirt, const char *path, const char *bytes)
 {
 	struct grown_volume volume = {.path = path};
@@ -180,12 +199,11 @@ int virt_grow(virConnectPtr libvirt, const char *path, const char *bytes)
 	uint64_t size;
 	if (!decimal_scan(&bytes, &size) || *bytes != '\0')
 		return virt_fail(VIRT_USAGE, "usage: essaim-virt grow PATH BYTES");
-	if (stat(path, &volume.identity) < 0) /* No machine runs on an inactive logical volume. */
+	/* No machine runs on an inactive logical volume. */
+	if (!source_is_ceph(path) && stat(path, &volume.identity) < 0)
 		return errno == ENOENT ? VIRT_DONE
 		                       : virt_fail(VIRT_REFUSED, "%s: %s", path, strerror(errno));
-	if (!S_ISBLK(volume.identity.st_mode) && !S_ISREG(volume.identity.st_mode))
-		return virt_fail(VIRT_USAGE, "%s is neither a file nor a block device", path);
-	int code = measure(&volume, size);
+	int code = source_is_ceph(path) ? measure_on_ceph(&volume) : measure(&volume, size);
 	if (code != VIRT_DONE)
 		return code;
 	int count = virConnectListAllDomains(libvirt, &domains, 0);

@@ -13,6 +13,7 @@
 #include "proto/text/shell.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
+#include "node/hand/ceph/client.h"
 
 /* ---- what this host can run ---- */
 
@@ -167,6 +168,8 @@ static int add_drives(xmlDocPtr document, char **words, const json_t *more)
 	json_int_t replicated = json_integer_value(json_object_get(more, "replicated")); /* a bit for each disk */
 	for (size_t i = 0; words[3][0] != '\0' && i <= json_array_size(disks); i++, replicated >>= 1) {
 		const char *path = i == 0 ? words[3] : text_of(json_array_get(disks, i - 1));
+		if (source_is_ceph(path) && ceph_await_access(path) == NULL)
+			return virt_fail(VIRT_REFUSED, "its host has no key for %s: essaim storage list", path);
 		add_device(document, more, json_pack("{s:s, s:b}", "disk", path, "replicated", (int)(replicated & 1)));
 	}
 	for (size_t i = 1; i < VM_DISKS_MAX; i++)

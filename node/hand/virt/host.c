@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "actions/storage/disk_list.h"
+#include "node/hand/ceph/client.h"
 #include "node/net/host_links.h"
 #include "proto/text/shell.h"
 
@@ -87,10 +88,30 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX])
 	return VIRT_DONE;
 }
 
+static int has_image(const char *source)
+{
+	int error = ceph_image_info(source, NULL);
+	if (error == ENOENT)
+		return virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing\tessaim volume list",
+		                 source);
+	return error == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
+}
+
+int virt_disk_exists(const char *source)
+{
+	if (source_is_ceph(source))
+		return has_image(source);
+	return access(source, F_OK) == 0 || virt_volume_is_inactive(source)
+	           ? VIRT_DONE
+	           : virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", source);
+}
+
 /* O_EXCL fails for a device that is mounted or lies below another one. */
 int virt_has_file(const struct vm_need *disk, bool starting)
 {
 	struct stat file;
+	if (source_is_ceph(disk->source))
+		return has_image(disk->source);
 	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)

@@ -24,6 +24,8 @@ bool virt_find_helper(const char *name, char out[PATH_MAX]);
 
 /* Finds the file or device `path`, or else the volume `path`.raw. `what` names it in the error. */
 int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
+/* It may be an inactive logical volume, or an image of Ceph. */
+int virt_disk_exists(const char *source);
 /* Unless `starting`, a logical volume may be inactive and a DRBD device Secondary. */
 int virt_has_file(const struct vm_need *disk, bool starting);
 int virt_has_link(const struct vm_need *link);

@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "actions/storage/disk_list.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/virt/host.h"
 #include "proto/records/storage.h"
 
@@ -130,7 +132,8 @@ static void *inspect(void *unused)
 			stat(real, &found->folder);
 		return NULL;
 	}
-	say(found->path, PATH_MAX, "%s", real);
+	if (!source_is_zvol(found->path)) /* The number in /dev/zdN changes. */
+		say(found->path, PATH_MAX, "%s", real);
 	if (work.with_header && (S_ISREG(found->status.st_mode) || S_ISBLK(found->status.st_mode)))
 		read_header(found);
 	if (S_ISBLK(found->status.st_mode))
@@ -142,6 +145,11 @@ static void *inspect(void *unused)
 bool inspect_path(const char *path, bool with_header, struct inspection *out)
 {
 	struct timespec until;
+	if (source_is_ceph(path)) { /* It has no other name, and Ceph is not asked. */
+		*out = (struct inspection){.error = ENOENT, .format = QCOW2_OTHER_FORMAT};
+		say(out->path, PATH_MAX, "%s", path);
+		return true;
+	}
 	if (work.hangs && pthread_tryjoin_np(work.thread, NULL) != 0)
 		return false;
 	work.hangs = false;
@@ -158,10 +166,24 @@ bool inspect_path(const char *path, bool with_header, struct inspection *out)
 	return !work.hangs;
 }
 
+static int print_image_identity(const char *source)
+{
+	json_t *info = NULL;
+	int error = ceph_image_info(source, &info);
+	const char *id = json_string_value(json_object_get(info, "block_name_prefix"));
+	if (id != NULL)
+		printf("%s %s", id, id);
+	json_decref(info);
+	return id != NULL || error == ENOENT ? VIRT_DONE
+	                                     : virt_fail(VIRT_FAILED, "%s", ceph_reason());
+}
+
 int inspect_print_identity(const char *path)
 {
 	char uuid[MAPPING_SIZE];
 	struct inspection found;
+	if (source_is_ceph(path))
+		return print_image_identity(path);
 	if (!inspect_path(path, false, &found) || (found.error != 0 && found.error != ENOENT))
 		return virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
 	if (found.error == ENOENT)
@@ -172,6 +194,8 @@ int inspect_print_identity(const char *path)
 		       (long long)found.status.st_ctim.tv_sec);
 	else if (read_mapping(&found.status, "uuid", uuid))
 		printf("%s %s", uuid, uuid);
+	else if (source_is_zvol(path)) /* No other host reaches it. */
+		printf("%08x %08x", arc4random(), arc4random());
 	else
 		return virt_fail(VIRT_REFUSED, "the device %s has no UUID", path);
 	return VIRT_DONE;
@@ -185,8 +209,10 @@ int inspect_print_missing(void)
 	int code = VIRT_DONE;
 	json_t *missing = json_array(), *answer = json_pack("{s:o}", "missing", missing);
 	while (code == VIRT_DONE && getdelim(&path, &capacity, '\0', stdin) > 1) {
-		if (!inspect_path(path, false, &found) ||
-		    (found.error != 0 && found.error != ENOENT))
+		bool answered = inspect_path(path, false, &found);
+		if (source_is_ceph(path))
+			found.error = ceph_image_info(path, NULL);
+		if (!answered || (found.error != 0 && found.error != ENOENT))
 			code =
 			    virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
 		else if (found.error == ENOENT)
@@ -229,7 +255,7 @@ enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspectio
 bool inspections_match(const struct inspection *a, const struct inspection *b)
 {
 	if (a->error != 0 || b->error != 0)
-		return false;
+		return source_is_ceph(a->path) && strcmp(a->path, b->path) == 0;
 	if (S_ISBLK(a->status.st_mode) && S_ISBLK(b->status.st_mode))
 		return a->status.st_rdev == b->status.st_rdev;
 	return a->status.st_dev == b->status.st_dev && a->status.st_ino == b->status.st_ino;

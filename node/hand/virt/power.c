@@ -1,9 +1,11 @@
 #include "node/hand/virt/power.h"
 
+#include <libxml/parser.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_definition.h"
+#include "node/hand/virt/edit/nodes.h"
 #include "node/hand/virt/qemu_files.h"
 #include "proto/text/shell.h"
 
@@ -51,6 +53,21 @@ static int end_crashed(virDomainPtr domain)
 	return virDomainDestroy(domain) < 0 ? virt_failed() : VIRT_DONE;
 }
 
+/* Ceph's monitors may have changed since the machine was defined. Its definition stays as it is. */
+static int create(virDomainPtr domain, const char *xml, bool saved)
+{
+	xmlDocPtr document = xmlReadDoc((const xmlChar *)xml, NULL, NULL, XML_PARSE_NONET);
+	char *updated = !saved && document != NULL && disks_update_monitors(document)
+	                    ? node_text(xmlDocGetRootElement(document))
+	                    : NULL;
+	xmlFreeDoc(document);
+	if (updated == NULL)
+		return virDomainCreate(domain);
+	virDomainPtr started = virDomainCreateXML(virDomainGetConnect(domain), updated, 0);
+	free(updated);
+	return started != NULL ? virDomainFree(started) : -1;
+}
+
 static int boot(virDomainPtr domain, const char *xml)
 {
 	struct vm_definition resolved;
@@ -59,7 +76,7 @@ static int boot(virDomainPtr domain, const char *xml)
 		return code;
 	qemu_files_pad(xml, &resolved.vm.needs);
 	bool saved = virDomainHasManagedSaveImage(domain, 0) == 1;
-	if (virDomainCreate(domain) < 0) {
+	if (create(domain, xml, saved) < 0) {
 		code = virt_failed();
 		qemu_files_report_closed(virDomainGetConnect(domain), xml, &resolved.vm.needs);
 		return code;

@@ -14,6 +14,7 @@
 #include "node/hand/virt/volumes.h"
 #include "proto/text/shell.h"
 #include "node/hand/devices/host_devices.h"
+#include "node/hand/virt/ceph_secrets.h"
 #include "proto/text/text.h"
 
 static int look_at_medium(const struct vm_need *medium, const char *machine, bool starting)
@@ -66,6 +67,7 @@ static int look_at_secret(virConnectPtr libvirt, const char *name)
 	struct vm_uuid wanted, uuid;
 	virSecretPtr *list = NULL;
 	bool found = false, by_uuid = vm_uuid_parse(name, &wanted);
+	ceph_secret_ensure(libvirt, name);
 	int count = virConnectListAllSecrets(libvirt, &list, 0);
 	for (int i = 0; i < count; i++) {
 		const char *usage = virSecretGetUsageID(list[i]);
@@ -141,10 +143,10 @@ int virt_has_disks(virConnectPtr libvirt, const char *xml)
 	describe_definition(libvirt, xml, &needs);
 	if (needs.state != NEEDS_RESOLVED)
 		return virt_fail(VIRT_REFUSED, "a file system does not answer");
-	for (uint32_t cursor = 0; vm_needs_next(&needs, &cursor, &need);) {
-		if (need.kind == NEED_DISK && !(need.flags & NEED_REMOVABLE) && access(need.source, F_OK) < 0 &&
-		    !virt_volume_is_inactive(need.source))
-			return virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", need.source);
+	int code = VIRT_DONE;
+	for (uint32_t cursor = 0; code == VIRT_DONE && vm_needs_next(&needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && !(need.flags & NEED_REMOVABLE))
+			code = virt_disk_exists(need.source);
 	}
-	return VIRT_DONE;
+	return code;
 }

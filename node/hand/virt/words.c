@@ -8,6 +8,7 @@
 
 #include "node/hand/devices/host_devices.h"
 #include "node/hand/virt/edit/passthrough.h"
+#include "node/hand/virt/ceph_secrets.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"

@@ -1,6 +1,8 @@
 /*
  * write_image.c: copies a qcow2 or raw image into a new volume, with qemu-img.
  */
+#include "actions/storage/disk_list.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/common/child.h"
 #include "node/hand/virt/setup.h"
 
@@ -64,20 +66,13 @@ static void relay_progress(FILE *in, uint64_t total)
 	free(line);
 }
 
-/*
- * A new file reads as zeros, and skipping them keeps its space allocated. A new logical volume
- * holds old data, so there the image's zeros are written too.
- */
-static int convert(const char *source, const struct disk_image *image, const char *volume,
-                   bool file)
+static int run_qemu_img(const char *const *words, const struct disk_image *image)
 {
-	const char *zeros = file ? "--target-is-zero" : NULL;
-	const char *const words[] = {QEMU_IMG, "convert", "-n",   "-p",   "-f",  image->format,
-	                             "-O",     "raw",     source, volume, zeros, NULL};
 	int ends[2];
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return virt_fail(VIRT_FAILED, "cannot run qemu-img: %s", strerror(errno));
-	pid_t child = child_start(words, CHILD_FILES(-1, ends[1], STDERR_FILENO));
+	pid_t child =
+	    child_start(words, (struct child_files){-1, ends[1], STDERR_FILENO, .inherits = true});
 	int failed = child < 0 ? errno : 0;
 	close(ends[1]);
 	FILE *in = fdopen(ends[0], "r");
@@ -93,6 +88,41 @@ static int convert(const char *source, const struct disk_image *image, const cha
 	if (code > CHILD_SIGNALED)
 		return virt_fail(VIRT_FAILED, "qemu-img was killed");
 	return code == 0 ? VIRT_DONE : VIRT_FAILED; /* It has said why. */
+}
+
+/*
+ * A new file or zvol reads as zeros, and skipping them keeps its space as it is. A new logical
+ * volume holds old data, so there the image's zeros are written too.
+ */
+static int convert(const char *source, const struct disk_image *image, const char *volume,
+                   bool file)
+{
+	const char *zeros = file || source_is_zvol(volume) ? "--target-is-zero" : NULL;
+	const char *const words[] = {QEMU_IMG, "convert", "-n",   "-p",   "-f",  image->format,
+	                             "-O",     "raw",     source, volume, zeros, NULL};
+	return run_qemu_img(words, image);
+}
+
+static int write_to_ceph(const char *source, const char *volume)
+{
+	char path[PATH_MAX], options[CEPH_OPTIONS_SIZE];
+	struct disk_image image = {0};
+	struct ceph_export export;
+	uint64_t size = 0;
+	if (ceph_image_size(volume, &size) != 0)
+		return virt_fail(VIRT_REFUSED, "%s", ceph_reason());
+	int code = virt_check_image(source, size, path, &image);
+	if (code != VIRT_DONE)
+		return code;
+	if (ceph_export_open(volume, true, &export) != 0)
+		return virt_fail(VIRT_REFUSED, "%s", ceph_reason());
+	code = run_qemu_img(CEPH_WORDS(QEMU_IMG, "convert", CEPH_CONVERT_OPTIONS, "-f",
+	                               image.format, path, ceph_export_options(&export, options)),
+	                    &image);
+	close(export.socket);
+	return code != VIRT_DONE || ceph_export_close(volume, &export) == 0
+	           ? code
+	           : virt_fail(VIRT_FAILED, "%s", ceph_reason());
 }
 
 static int write_opened(const char *source, const char *volume, int fd, bool file)
@@ -116,6 +146,8 @@ int virt_write_image(const char *source, const char *volume)
 {
 	struct stat target;
 	const char *suffix = strrchr(volume, '.');
+	if (source_is_ceph(volume))
+		return write_to_ceph(source, volume);
 	bool file = stat(volume, &target) == 0 && !S_ISBLK(target.st_mode);
 	if (volume[0] != '/' ||
 	    (file && (suffix == NULL || strcmp(suffix, FILE_VOLUME_SUFFIX) != 0)))

@@ -1,5 +1,5 @@
 /*
- * device.c: any other block device, such as a DRBD volume, which has steps of its own.
+ * device.c: any other block device or image of Ceph. A DRBD volume has steps of its own.
  */
 #include "actions/engine/verb.h"
 #include "node/hand/volume/volume.h"
@@ -40,6 +40,11 @@ static struct space space(const struct disk_end *end)
 	return UNLIMITED_SPACE;
 }
 
+static bool exists(const char *path)
+{
+	return source_is_ceph(path) ? pooled_driver.exists(path) : path_exists(path);
+}
+
 static void refuse_rename(const char *path, const char *new_path)
 {
 	fail("cannot rename '%s', because it is a device", path);
@@ -62,8 +67,8 @@ const struct volume_driver device_driver = {
     .space = space,
     .activate = skip_activation,
     .deactivate = skip_deactivation,
-    .exists = path_exists,
+    .exists = exists,
     .rename = refuse_rename,
-    .require_deletable = path_exists,
+    .require_deletable = exists,
     .remove = refuse_removal,
 };

@@ -60,7 +60,7 @@ struct volume_driver {
 	void (*remove)(const char *path);
 };
 
-extern const struct volume_driver file_driver, logical_driver, device_driver;
+extern const struct volume_driver file_driver, logical_driver, device_driver, pooled_driver;
 
 #define UNLIMITED_SPACE ((struct space){UINT64_MAX, 0})
 
@@ -69,7 +69,8 @@ static inline const struct volume_driver *driver_of(const struct disk_end *end)
 	static const struct volume_driver *const drivers[DISK_KINDS] = {
 	    [DISK_FILE] = &file_driver,
 	    [DISK_LVM] = &logical_driver,
-	    [DISK_DEVICE] = &device_driver};
+	    [DISK_DEVICE] = &device_driver,
+	    [DISK_POOLED] = &pooled_driver};
 	return drivers[end->kind];
 }
 

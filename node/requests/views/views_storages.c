@@ -65,6 +65,10 @@ static json_t *declared_json(struct storages *s, const struct storage_row *row, 
 		json_object_set_new(out, "network", json_string(row->network));
 		json_object_set_new(out, "port", json_integer(row->port));
 	}
+	if (storage_has(row, CAPABILITY_NETWORK)) {
+		json_object_set_new(out, "monitors", json_string(row->ceph.monitors));
+		json_object_set_new(out, "user", json_string(row->ceph.user));
+	}
 	json_object_set_new(out, "capabilities", capabilities_json(row));
 	json_object_set_new(out, "all_nodes", json_boolean(row->node_count == 0));
 	json_object_set_new(out, "nodes", nodes_json(s, row));

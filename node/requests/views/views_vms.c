@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "actions/backup/last_backup.h"
+#include "actions/storage/disk_list.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/replicas/fast_failover.h"
 #include "node/body_clock.h"
@@ -152,7 +153,7 @@ static void title_disk(const struct gathering *a, node_id node, const char *sour
 {
 	struct storage_row storage;
 	out[0] = '\0';
-	for (uint32_t cursor = 0; source[0] == '/' && storages_next(a->g, &cursor, &storage);) {
+	for (uint32_t cursor = 0; disk_source_is_legal(source) && storages_next(a->g, &cursor, &storage);) {
 		if (storage_on(&storage, node) && disk_title(&storage, source, out))
 			return;
 	}

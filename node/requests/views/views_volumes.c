@@ -80,12 +80,12 @@ static json_t *volume_json(const struct gossip *g, const struct storages *all, c
 	struct storage_row storage = {0};
 	struct member_view member;
 	struct now now;
-	char path[DEVICE_PATH_MAX + VOLUME_TITLE_MAX + 8] = "";
+	char path[DISK_PATH_SIZE] = "";
 	body_clock_read(&now);
 	bool known = storage_of(g, v->storage, &storage);
 	const char *node = v->node == 0 ? "" : gossip_member(g, &now, v->node, &member) ? member.name : "a node that left";
 	json_t *seen = seen_as(tags, node, v->tag);
-	bool files = known && storage_has(&storage, CAPABILITY_FILES);
+	bool files = known && storage_driver(&storage)->probe != NULL;
 	if (known)
 		storage_volume_path(&storage, v->name, path, sizeof path);
 	return json_pack("{s:s, s:s, s:s, s:I, s:I, s:s, s:s, s:s, s:b, s:I, s:s}", "storage", v->storage, "name", v->name, "node",

@@ -34,6 +34,8 @@ static struct storage_row of_type(enum storage_type type)
 		strcpy(row.group, "vg0");
 	if (storage_has_pool(type))
 		strcpy(row.pool, type == STORAGE_ZFS ? "tank/vm" : "pool");
+	if (type == STORAGE_RBD)
+		row.ceph = (struct ceph_access){"a,[::1]:3300", "essaim", "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=="};
 	return row;
 }
 

@@ -74,7 +74,7 @@ static xmlNodePtr add_disk(xmlDocPtr document, xmlDocPtr live, const json_t *dev
 	bool replicated = json_is_true(json_object_get(device, "replicated"));
 	xmlNodePtr disk = node_add(devices_of(document), "disk", NULL);
 	xmlNodePtr driver = node_add(disk, "driver", NULL);
-	node_set(disk, "type", block ? "block" : "file");
+	disk_set_source(disk, path, block);
 	node_set(disk, "device", "disk");
 	node_set(driver, "name", "qemu");
 	node_set(driver, "type", "raw");
@@ -82,7 +82,6 @@ static xmlNodePtr add_disk(xmlDocPtr document, xmlDocPtr live, const json_t *dev
 	node_set(driver, "cache", replicated ? DISK_REPLICATED_CACHE : "none");
 	node_set(driver, "io", block && !replicated ? "native" : NULL);
 	node_set(driver, "discard", "unmap");
-	node_set(node_add(disk, "source", NULL), block ? "dev" : "file", path);
 	device_set_bus(document, live, disk, bus);
 	if (json_is_true(json_object_get(device, "seed")))
 		node_add(disk, "serial", VM_SEED_SERIAL);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/virt/state/state.h"
 #include "proto/text/text.h"
 
@@ -44,7 +45,8 @@ int edit_read_disks(char **words, struct disk_changes *out)
 		if (words[1] == NULL || words[2] == NULL || words[3] == NULL ||
 		    out->count == VM_DISKS_MAX)
 			return virt_fail(VIRT_USAGE, "the list of disks is malformed");
-		out->list[out->count++] = disk_change_read(words[0], words[1], words[2], words[3]);
+		out->list[out->count] = disk_change_read(words[0], words[1], words[2], words[3]);
+		out->list[out->count++].ceph = ceph_await_access(words[3]);
 	}
 	return VIRT_DONE;
 }

@@ -8,6 +8,6 @@ guest_xml_sources = files(
   'platform.c',
   '../xpath.c',
 )
-guest_xml_dependencies = [actions, proto, jansson, libxml]
+guest_xml_dependencies = [hand_common, actions, proto, jansson, libxml]
 guest_xml = declare_dependency(dependencies: guest_xml_dependencies,
   link_with: static_library('essaim-guest-xml', guest_xml_sources, c_args: strict, dependencies: guest_xml_dependencies))

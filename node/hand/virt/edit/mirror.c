@@ -75,9 +75,8 @@ static bool start_copy(virDomainPtr domain, const struct disk_change *disk, uint
 	     VIR_TYPED_PARAM_ULLONG,
 	     {.ul = rate_bytes < BUFFER_MAX ? rate_bytes : BUFFER_MAX}}};
 	xmlNodePtr target = xmlNewNode(NULL, (const xmlChar *)"disk");
-	node_set(target, "type", disk->block ? "block" : "file");
 	node_set(node_add(target, "driver", NULL), "type", disk->qcow2 ? "qcow2" : "raw");
-	node_set(node_add(target, "source", NULL), disk->block ? "dev" : "file", disk->path);
+	disk_set_source(target, disk->path, disk->block);
 	char *xml = node_text(target);
 	bool started = virDomainBlockCopy(domain, disk->label, xml, limits, rate_bytes != 0 ? 2 : 0,
 	                                  COPY_FLAGS) == 0;

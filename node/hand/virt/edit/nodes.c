@@ -1,10 +1,16 @@
 #include "node/hand/virt/edit/nodes.h"
 
+#include <libxml/parser.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "actions/engine/verb.h"
+#include "node/hand/ceph/client.h"
+#include "proto/records/vm.h"
+
+#define SOURCES_KEPT 64 /* more than a search compares */
 #define X(text) ((const xmlChar *)(text))
 
 char *node_text(xmlNodePtr node)
@@ -111,7 +117,62 @@ const char *disk_source(xmlNodePtr disk)
 	const char *value = "";
 	for (size_t i = 0; value[0] == '\0' && i < sizeof attributes / sizeof attributes[0]; i++)
 		value = node_get(node_child(disk, "source"), attributes[i]);
-	return value;
+	if (!node_is(node_child(disk, "source"), "protocol", "rbd"))
+		return value;
+	static char images[SOURCES_KEPT][VM_PATH_MAX + 1];
+	static unsigned next;
+	next = (next + 1) % SOURCES_KEPT;
+	say(images[next], sizeof images[next], CEPH_PREFIX "%s", value);
+	return images[next];
+}
+
+void disk_set_source(xmlNodePtr disk, const char *source, bool block)
+{
+	char xml[CEPH_SOURCE_XML_SIZE];
+	xmlDocPtr network = ceph_source_xml(source, ceph_await_access(source), xml)
+	                        ? xmlReadDoc(X(xml), NULL, NULL, XML_PARSE_NONET)
+	                        : NULL;
+	node_remove_children(disk, "source");
+	node_remove_children(disk, "auth");
+	node_set(disk, "type", network != NULL ? "network" : block ? "block" : "file");
+	if (network != NULL)
+		xmlAddChild(disk, xmlDocCopyNode(xmlDocGetRootElement(network), disk->doc, 1));
+	else
+		node_set(node_add(disk, "source", NULL), block ? "dev" : "file", source);
+	xmlFreeDoc(network);
+}
+
+static bool has_monitors(xmlNodePtr source, const char *list)
+{
+	struct ceph_monitor monitor;
+	xmlNodePtr host = node_next(source, "host", NULL);
+	for (; ceph_monitor_next(&list, &monitor); host = node_next(source, "host", host)) {
+		if (!node_is(host, "name", monitor.host) ||
+		    (monitor.port != 0 && !node_is(host, "port", DECIMAL(monitor.port))))
+			return false;
+	}
+	return host == NULL;
+}
+
+bool disks_update_monitors(xmlDocPtr document)
+{
+	bool changed = false;
+	for (xmlNodePtr disk = NULL;
+	     (disk = node_next(devices_of(document), "disk", disk)) != NULL;) {
+		xmlNodePtr source = node_child(disk, "source");
+		xmlNodePtr secret = node_child(node_child(source, "auth"), "secret");
+		const struct ceph_access *access = ceph_access_of(disk_source(disk));
+		if (access == NULL || has_monitors(source, access->monitors) ||
+		    !ceph_disk_is_ours(node_get(source, "name"), node_get(secret, "usage")))
+			continue;
+		struct ceph_monitor monitor;
+		node_remove_children(source, "host");
+		for (const char *list = access->monitors; ceph_monitor_next(&list, &monitor);)
+			node_set(NODE(source, "host", "name", monitor.host), "port",
+			         monitor.port != 0 ? DECIMAL(monitor.port) : NULL);
+		changed = true;
+	}
+	return changed;
 }
 
 const char *device_name(xmlNodePtr device)

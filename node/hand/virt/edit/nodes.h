@@ -39,8 +39,12 @@ void node_remove_children(xmlNodePtr parent, const char *name);
 /* That child of <domain>, which is added if there is none. */
 xmlNodePtr section_of(xmlDocPtr document, const char *name);
 xmlNodePtr devices_of(xmlDocPtr document);
-/* The file, device or pool volume of a <disk>, or "". */
+/* The file, device, pool volume or image of Ceph of a <disk>, or "". Valid for a few more calls. */
 const char *disk_source(xmlNodePtr disk);
+/* Replaces its type and <source>. An image of Ceph gets this host's access to its pool. */
+void disk_set_source(xmlNodePtr disk, const char *source, bool block);
+/* Gives the disks on Ceph storages their present monitors. False: nothing had to change. */
+bool disks_update_monitors(xmlDocPtr document);
 /* The target of a <disk> or the MAC address of an <interface>; "" for other elements. */
 const char *device_name(xmlNodePtr device);
 /* The disk or card with that name or source. */

@@ -92,10 +92,7 @@ static void point_at_new_disks(const struct parking *p, xmlNodePtr domain)
 			const struct disk_change *disk = &p->disks.list[i];
 			if (strcmp(disk->label, label) != 0)
 				continue;
-			node_remove_children(node, "source");
-			node_set(node, "type", disk->block ? "block" : "file");
-			node_set(node_add(node, "source", NULL), disk->block ? "dev" : "file",
-			         disk->path);
+			disk_set_source(node, disk->path, disk->block);
 		}
 	}
 }

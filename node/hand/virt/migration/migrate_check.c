@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "actions/storage/disk_list.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "node/hand/network/vlan_build.h"
@@ -270,7 +271,8 @@ static bool find_deleted_image(const struct departure *d, const char *label, str
 	for (uint32_t cursor = 0; vm_needs_next(&d->vm.needs, &cursor, out);) {
 		if (out->kind == NEED_DISK && !(out->flags & NEED_HISTORY) &&
 		    strcmp(out->label, label) == 0 && strncmp(out->source, "/dev/", 5) != 0 &&
-		    access(out->source, F_OK) < 0 && errno == ENOENT)
+		    !source_is_ceph(out->source) && access(out->source, F_OK) < 0 &&
+		    errno == ENOENT)
 			return true;
 	}
 	return false;

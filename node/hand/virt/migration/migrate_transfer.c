@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/disk_rewrite.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/copy/channel.h"
 #include "node/hand/drbd/fence.h"
 #include "node/hand/virt/describe.h"
@@ -75,6 +76,7 @@ static bool read_words(char **words, struct sender *t)
 		struct disk_change *disk = &t->disks.list[t->disks.count++];
 		size_t used = strlen(t->labels);
 		*disk = disk_change_read(at[0], at[1], at[2], at[4]);
+		disk->ceph = ceph_await_access(at[4]);
 		t->is_empty[t->disks.count - 1] = strcmp(at[3], "thin") == 0;
 		say(t->labels + used, sizeof t->labels - used, "%s,", disk->label);
 	}

@@ -15,21 +15,33 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/ceph/client.h"
 #include "node/hand/virt/state/state.h"
+#include "node/hand/virt/state/state_pool.h"
 #include "node/hand/virt/state/state_slots.h"
 
-/* A file for each attached machine: {"device": PATH, "paths": {"nvram": PATH, "tpm": PATH}}. */
+/*
+ * A file for each attached machine: {"device": PATH, "paths": {"nvram": PATH, "tpm": PATH}}. With a
+ * pool, its name has a suffix, and it has "pool" and "generation" instead of "device".
+ */
 #define FOLDER "/run/essaim-state"
+#define POOL_SUFFIX ".ceph"
+#define NOTE_NAME_SIZE (VM_UUID_TEXT + sizeof POOL_SUFFIX)
+#define WATCHED_MAX (DRBD_RESOURCES_MAX + VMS_MAX)
+#define NO_COPY                                                                                    \
+	"its old host has not replicated its UEFI or TPM state; to start without it, add "         \
+	"--without-state"
 #define POLL_US 100000
 #define RETRY_S 2
 #define READS_MAX 50
 #define TIMESTAMP_STEP (20 * MILLISECOND) /* file times advance with the kernel's tick */
 
 struct mirror {
-	char uuid[VM_UUID_TEXT], note_path[sizeof FOLDER + VM_UUID_TEXT];
+	char uuid[VM_UUID_TEXT], note_path[sizeof FOLDER + NOTE_NAME_SIZE];
 	json_t *note;   /* NULL: not attached */
 	json_t *record; /* {"files": as in state.h, "closed": wall time or 0}; NULL: none */
 	int device;
+	uint64_t newest; /* the generation of a pool's record */
 };
 
 static instant wall_now(void)
@@ -112,9 +124,26 @@ static bool is_frozen(const char *device)
 	return frozen;
 }
 
+static const char *pool_of(const struct mirror *m)
+{
+	return json_string_value(json_object_get(m->note, "pool"));
+}
+
+static uint64_t generation_of(const struct mirror *m)
+{
+	return (uint64_t)json_integer_value(json_object_get(m->note, "generation"));
+}
+
+static int pool_result(int error)
+{
+	return error == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
+}
+
 static int open_device(struct mirror *m)
 {
 	const char *path = json_string_value(json_object_get(m->note, "device"));
+	if (pool_of(m) != NULL)
+		return pool_result(state_pool_read(pool_of(m), m->uuid, &m->record, &m->newest));
 	/* A read would hang, and keep the device from being demoted after a failover. */
 	if (path == NULL || is_frozen(path))
 		return device_failed(m, EAGAIN);
@@ -145,6 +174,11 @@ static int save(struct mirror *m, instant closed)
 		json_decref(files);
 	}
 	json_object_set_new(m->record, "closed", json_integer(closed));
+	if (pool_of(m) != NULL)
+		return generation_of(m) < m->newest || (!changed && generation_of(m) == m->newest)
+		           ? VIRT_DONE
+		           : pool_result(state_pool_write(pool_of(m), m->uuid, generation_of(m),
+		                                          m->record));
 	int error = changed ? state_slots_write(m->device, m->uuid, m->record) : 0;
 	return error == 0 ? VIRT_DONE : device_failed(m, error);
 }
@@ -165,15 +199,15 @@ static int restore(const struct mirror *m)
 /* ---- one machine ---- */
 
 /* The lock is held until the process ends. */
-static int mirror_lock(const char *uuid_text, struct mirror *out)
+static int mirror_lock(const char *uuid_text, const char *suffix, struct mirror *out)
 {
 	char path[PATH_MAX];
 	struct vm_uuid uuid;
 	if (!vm_uuid_parse(uuid_text, &uuid))
 		return virt_fail(VIRT_USAGE, "'%.40s' is not a UUID", uuid_text);
 	vm_uuid_text(&uuid, out->uuid);
-	say(out->note_path, sizeof out->note_path, FOLDER "/%s", out->uuid);
-	say(path, sizeof path, FOLDER "/.%s", out->uuid);
+	say(out->note_path, sizeof out->note_path, FOLDER "/%s%s", out->uuid, suffix);
+	say(path, sizeof path, FOLDER "/.%s%s", out->uuid, suffix);
 	mkdir(FOLDER, 0700);
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || flock(fd, LOCK_EX) != 0)
@@ -204,6 +238,14 @@ static bool device_wins(const struct mirror *m, const char *mode, bool attached)
 	return m->record != NULL && (closed == 0 ? !attached : times_of(m->note).newest <= closed);
 }
 
+static int save_with_note(struct mirror *m)
+{
+	int code = save(m, 0);
+	if (code == VIRT_DONE && json_dump_file(m->note, m->note_path, JSON_COMPACT) != 0)
+		return virt_fail(VIRT_FAILED, "cannot write %s: %s", m->note_path, strerror(errno));
+	return code;
+}
+
 static int attach(struct mirror *m, const char *minor, const char *mode)
 {
 	bool attached = m->note != NULL;
@@ -216,16 +258,41 @@ static int attach(struct mirror *m, const char *minor, const char *mode)
 		                 "attach-state needs a minor, and a definition with UEFI or a TPM");
 	int code = open_device(m);
 	if (code == VIRT_DONE && device_wins(m, mode, attached))
-		code = m->record != NULL
-		           ? restore(m)
-		           : virt_fail(VIRT_REFUSED,
-		                       "its old host has not replicated its UEFI or TPM state; to "
-		                       "start without it, add --without-state");
-	if (code == VIRT_DONE)
-		code = save(m, 0);
-	if (code == VIRT_DONE && json_dump_file(m->note, m->note_path, JSON_COMPACT) != 0)
-		return virt_fail(VIRT_FAILED, "cannot write %s: %s", m->note_path, strerror(errno));
+		code = m->record != NULL ? restore(m) : virt_fail(VIRT_REFUSED, NO_COPY);
+	return code == VIRT_DONE ? save_with_note(m) : code;
+}
+
+static int open_pool(struct mirror *m, const char *pool)
+{
+	json_decref(m->note);
+	m->note = json_pack("{s:s, s:o}", "pool", pool, "paths", paths_of_definition());
+	return source_is_ceph(pool) && m->note != NULL
+	           ? open_device(m)
+	           : virt_fail(VIRT_USAGE, "'%.40s' is not a pool", pool);
+}
+
+/* A restored ledger has lower versions than the pool has seen. */
+static int attach_to_pool(struct mirror *m, char **words)
+{
+	int code = open_pool(m, words[0]);
+	uint64_t generation = strtoull(words[1], NULL, 10);
+	if (code != VIRT_DONE)
+		return code;
+	if (strcmp(words[2], "running") == 0 && m->newest > generation)
+		generation = m->newest;
+	json_object_set_new(m->note, "generation", json_integer((json_int_t)generation));
+	code = save_with_note(m);
+	if (code == VIRT_DONE && m->newest != 0 && m->newest < generation)
+		state_pool_prune(pool_of(m), m->uuid, generation);
 	return code;
+}
+
+static int load_from_pool(struct mirror *m, const char *pool)
+{
+	int code = open_pool(m, pool);
+	if (code != VIRT_DONE)
+		return code;
+	return m->record != NULL ? restore(m) : virt_fail(VIRT_REFUSED, NO_COPY);
 }
 
 static int save_attached(struct mirror *m, instant closed)
@@ -238,16 +305,18 @@ static int save_attached(struct mirror *m, instant closed)
 
 /* ---- all attached machines ---- */
 
-static _Noreturn void save_in_child(const char *uuid)
+static _Noreturn void save_in_child(const char *name)
 {
+	char uuid[VM_UUID_TEXT];
 	struct mirror m = {0};
+	say(uuid, sizeof uuid, "%.*s", (int)strcspn(name, "."), name);
 	dup2(STDOUT_FILENO, STDERR_FILENO); /* the daemon logs each line */
-	int code = mirror_lock(uuid, &m);
+	int code = mirror_lock(uuid, name + strlen(uuid), &m);
 	_exit(code == VIRT_DONE ? save_attached(&m, 0) : code);
 }
 
 struct watched {
-	char uuid[VM_UUID_TEXT];
+	char name[NOTE_NAME_SIZE];
 	pid_t child;
 	uint64_t saved; /* the sum of file times that the last child saw; 0: save again */
 	unsigned pause; /* polls */
@@ -266,7 +335,7 @@ static void poll_machine(struct watched *w)
 	w->child = 0;
 	if (w->pause > 0 && --w->pause > 0)
 		return;
-	say(path, sizeof path, FOLDER "/%s", w->uuid);
+	say(path, sizeof path, FOLDER "/%s", w->name);
 	json_t *note = json_load_file(path, 0, NULL);
 	struct file_times times = times_of(note);
 	if (note == NULL) {
@@ -275,27 +344,27 @@ static void poll_machine(struct watched *w)
 		w->saved = llabs(wall_now() - times.newest) < TIMESTAMP_STEP ? 0 : times.sum;
 		w->child = fork();
 		if (w->child == 0)
-			save_in_child(w->uuid);
+			save_in_child(w->name);
 	}
 	json_decref(note);
 }
 
-static void add_machine(struct watched list[DRBD_RESOURCES_MAX], const char *uuid)
+static void add_machine(struct watched list[WATCHED_MAX], const char *name)
 {
 	struct watched *unused = NULL;
-	for (size_t i = 0; i < DRBD_RESOURCES_MAX; i++) {
-		if (strcmp(list[i].uuid, uuid) == 0)
+	for (size_t i = 0; i < WATCHED_MAX; i++) {
+		if (strcmp(list[i].name, name) == 0)
 			return;
-		if (unused == NULL && list[i].uuid[0] == '\0')
+		if (unused == NULL && list[i].name[0] == '\0')
 			unused = &list[i];
 	}
 	if (unused != NULL)
-		say(unused->uuid, sizeof unused->uuid, "%s", uuid);
+		say(unused->name, sizeof unused->name, "%s", name);
 }
 
 int state_mirror_watch(void)
 {
-	static struct watched list[DRBD_RESOURCES_MAX];
+	static struct watched list[WATCHED_MAX];
 	for (;; usleep(POLL_US)) {
 		DIR *folder = opendir(FOLDER);
 		if (folder == NULL)
@@ -305,8 +374,8 @@ int state_mirror_watch(void)
 				add_machine(list, entry->d_name);
 		}
 		closedir(folder);
-		for (size_t i = 0; i < DRBD_RESOURCES_MAX; i++) {
-			if (list[i].uuid[0] != '\0')
+		for (size_t i = 0; i < WATCHED_MAX; i++) {
+			if (list[i].name[0] != '\0')
 				poll_machine(&list[i]);
 		}
 	}
@@ -315,13 +384,30 @@ int state_mirror_watch(void)
 int state_mirror_change(enum state_change change, char **words)
 {
 	struct mirror m = {0};
-	int code = mirror_lock(words[0], &m);
+	int code = mirror_lock(words[0], "", &m);
 	if (code == VIRT_DONE && change == STATE_ATTACH) {
 		code = attach(&m, words[1], words[2]);
 	} else if (code == VIRT_DONE) {
 		unlink(m.note_path);
 		code = change == STATE_DROP ? VIRT_DONE : save_attached(&m, wall_now());
 	}
+	json_decref(m.note);
+	json_decref(m.record);
+	return code;
+}
+
+int state_mirror_in_pool(enum state_change change, char **words)
+{
+	struct mirror m = {0};
+	int code = mirror_lock(words[0], POOL_SUFFIX, &m);
+	if (code == VIRT_DONE && change == STATE_ATTACH)
+		code = attach_to_pool(&m, words + 1);
+	if (code == VIRT_DONE && change == STATE_ERASE && pool_of(&m) != NULL)
+		code = pool_result(state_pool_remove(pool_of(&m), m.uuid));
+	if (code == VIRT_DONE && change != STATE_ATTACH)
+		unlink(m.note_path);
+	if (code == VIRT_DONE && change == STATE_LOAD)
+		code = load_from_pool(&m, words[1]);
 	json_decref(m.note);
 	json_decref(m.record);
 	return code;

@@ -21,7 +21,7 @@ import { KeptDisks, VolumeList } from "./Volumes";
 const TYPE_FIELDS: Record<string, string[]> = {
   "": [], "dir": ["path", "shared", "adopt"], "nfs": ["path", "source", "adopt"], "zfs": ["pool"],
   "lvm": ["vg", "shared"], "lvm-thin": ["vg", "pool"], "drbd": ["on", "network", "port"],
-  "drbd-lvm": ["resource", "vg"],
+  "drbd-lvm": ["resource", "vg"], "rbd": ["monitors", "pool", "user", "ceph_key"],
 };
 
 function AddStorageDialog({ command }: { command: Command }) {

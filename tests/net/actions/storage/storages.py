@@ -211,11 +211,16 @@ def hanging_folder(clusters):
         c[2].terminate()
 
 
-# What zpool-list(8) says of -H -p, in its place.
+# It stands in for zpool and zfs, in a pool whose health is in a file. tests/lab/zfs_real.py has real ones.
 ZPOOL = """#!/bin/sh
-[ "$*" = "list -H -p -o name,size,free,health,guid tank" ] || { echo "usage: $*" >&2; exit 2; }
 [ -e POOL ] || { echo "cannot open 'tank': no such pool" >&2; exit 1; }
-printf 'tank\\t10200547328\\t%s\\t%s\\t11744073709551616000\\n' $(cat POOL)
+read free health < POOL
+case "$*" in
+"list -Hp -o health,guid tank") printf '%s\\t11744073709551616000\\n' $health;;
+"list -Hp -o used,available tank/vms") printf '%s\\t%s\\n' $((10200547328 - free)) $free;;
+*"-t volume"*) ;;
+*) echo "usage: $*" >&2; exit 2;;
+esac
 """
 
 
@@ -227,6 +232,7 @@ def zfs_pool(clusters):
     with open(os.path.join(tools, "zpool"), "w") as out:
         out.write(ZPOOL.replace("POOL", pool))
     os.chmod(out.name, 0o755)
+    os.link(out.name, os.path.join(tools, "zfs"))
 
     def is_now(text):
         with open(pool + ".new", "w") as out:
@@ -246,7 +252,7 @@ def zfs_pool(clusters):
     seen = lambda: {s["node"]: (s["state"], s["why"]) for s in sides()}
 
     def become(state, why=""):
-        missing = ("missing", "no zpool command for 'tank': apt install zfsutils-linux")
+        missing = ("missing", "no zpool command for 'tank/vms': apt install zfsutils-linux")
         wait_for(lambda: seen() == {"n1": (state, why), "n2": (state, why), "n3": missing}, f"{state}: {why}", SEEN_S)
     become("fine")
     there = next(s for s in sides() if s["node"] == "n1")
@@ -258,5 +264,5 @@ def zfs_pool(clusters):
     is_now("5100273664 DEGRADED")  # it works
     become("fine")
     os.remove(pool)
-    become("missing", "there is no ZFS pool 'tank'")
-    c.refused(1, "volume", "create", "tank/web", "1M", says=["zfs"])
+    become("missing", "there is no ZFS pool or dataset 'tank/vms'")
+    c.refused(1, "volume", "create", "tank/web", "1M", "--node", "n1", says=["ZFS"])

@@ -33,7 +33,7 @@ static void the_hand_takes_what_is_asked(void **state)
 	assert_true(program_check(command.program, command.word_count, command.words, &error));
 	row = (struct storage_row){.type = STORAGE_ZFS, .pool = "tank/vm/x"};
 	assert_true(dir_probe_call(&row, &command));
-	assert_string_equal(command.words[command.word_count - 1], "tank");
+	assert_string_equal(command.words[command.word_count - 1], "/dev/zvol/tank/vm/x");
 	assert_true(program_check(command.program, command.word_count, command.words, &error));
 	row.type = STORAGE_LVM;
 	assert_false(dir_probe_call(&row, &command));
@@ -87,19 +87,19 @@ static void texts_are_cut_to_what_is_printable_and_fits(void **state)
 	assert_memory_equal(seen.source, "a??zxx", 6);
 }
 
-static void a_pool_is_one_line_of_its_own_name(void **state)
+static void a_pool_has_its_health_and_its_volumes(void **state)
 {
+	static const char text[] = "health ONLINE\nmarker 1234567890123456789\nmounted yes\nsize 10737418240\nfree 5368709120\n"
+	                           "volume web\nlisted yes\n";
 	row = (struct storage_row){.name = "z", .type = STORAGE_ZFS, .pool = "tank/vm"};
-	assert_true(parse("tank\t10737418240\t5368709120\tONLINE\t1234567890123456789\n"));
+	assert_true(parse(text));
 	assert_string_equal(seen.health, "ONLINE");
 	assert_string_equal(seen.marker, "1234567890123456789");
 	assert_true(seen.mounted && seen.size == 10737418240 && seen.free <= 5368709120);
-	assert_true(parse("tank\t1\t0\tFAULTED\t9\n"));
-	assert_false(seen.mounted);
-	static const char *const bad[] = {"", "tank\n", "other\t1\t0\tONLINE\t9\n", "tank\t1\t0\tONLINE\t\n",
-		"tank\t1\t0\tONLINE\t9", "tank 1 0 ONLINE 9\n", "\t\t\t\t\n"};
-	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-		assert_false(parse(bad[i]));
+	assert_true(seen.listed && dir_probe_names(text, "web") && !dir_probe_names(text, "we"));
+	assert_true(parse("health FAULTED\nmounted no\n"));
+	assert_false(seen.mounted || seen.listed);
+	assert_false(parse(""));
 }
 
 int main(void)
@@ -110,7 +110,7 @@ int main(void)
 		cmocka_unit_test_setup(files_are_known_by_their_whole_names, begin),
 		cmocka_unit_test_setup(what_is_not_said_is_not_so, begin),
 		cmocka_unit_test_setup(texts_are_cut_to_what_is_printable_and_fits, begin),
-		cmocka_unit_test_setup(a_pool_is_one_line_of_its_own_name, begin),
+		cmocka_unit_test_setup(a_pool_has_its_health_and_its_volumes, begin),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

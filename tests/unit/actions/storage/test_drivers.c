@@ -21,7 +21,7 @@
 #define TABLE_START "| Capability |"
 
 static const struct storage_row first = {
-    .type = STORAGE_DIR, .name = "vm", .path = "/srv/vm", .group = "vg"};
+    .type = STORAGE_DIR, .name = "vm", .path = "/srv/vm", .group = "vg", .pool = "tank"};
 static char manual[65536], expected[sizeof manual];
 
 static void print_line(FILE *out, unsigned capability, const char *meaning)
@@ -81,18 +81,22 @@ static void a_volume_leads_to_its_source_and_back(void **state)
 {
 	static const char *const sources[] = {[DISK_FILE] = "/srv/vm/a-b.raw",
 	                                      [DISK_LVM] = "/dev/vg/a-b",
-	                                      [DISK_DEVICE] = "/dev/essaim/vm/a-b"};
+	                                      [DISK_DEVICE] = "/dev/essaim/vm/a-b",
+	                                      [DISK_POOLED] = "/dev/zvol/tank/a-b"};
 	char source[DISK_PATH_SIZE], title[DISK_TITLE_MAX + 1];
 	FOR_TYPES(row)
 	{
-		const struct storage_row neighbour = {
-		    .type = row.type, .name = "vm-2", .path = "/srv/vm-2", .group = "vg-2"};
+		const struct storage_row neighbour = {.type = row.type,
+		                                      .name = "vm-2",
+		                                      .path = "/srv/vm-2",
+		                                      .group = "vg-2",
+		                                      .pool = "tank-2"};
 		assert_true(storage_volume_path(&neighbour, "a-b", source, sizeof source));
 		assert_false(disk_lies_on(&row, source));
-		if (!storage_has(&row, CAPABILITY_VOLUMES))
-			continue;
 		assert_true(storage_volume_path(&row, "a-b", source, sizeof source));
-		assert_string_equal(source, sources[storage_driver(&row)->disk_kind]);
+		assert_string_equal(source, storage_has(&row, CAPABILITY_NETWORK)
+		                                ? "rbd:tank/a-b"
+		                                : sources[storage_driver(&row)->disk_kind]);
 		assert_true(disk_title(&row, source, title));
 		assert_string_equal(title, "vm/a-b");
 		assert_false(storage_volume_path(&row, "a-b", source, strlen(source)));

@@ -150,7 +150,7 @@ static void a_pool_that_cannot_be_used_is_missing(void **state)
 	folder.state = INVENTORY_NONE;
 	folder.health[0] = '\0';
 	assert_int_equal(see(NULL), STORAGE_MISSING);
-	assert_string_equal(seen.why, "there is no ZFS pool 'tank'");
+	assert_string_equal(seen.why, "there is no ZFS pool or dataset 'tank'");
 	strcpy(folder.health, DIR_NO_TOOL);
 	assert_int_equal(see(NULL), STORAGE_MISSING);
 	assert_string_equal(seen.why, "no zpool command for 'tank': apt install zfsutils-linux");

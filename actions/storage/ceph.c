@@ -1,0 +1,180 @@
+#include "actions/storage/ceph.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/engine/verb.h"
+#include "actions/programs.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
+
+#define SEPARATORS ",; \t"
+#define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
+#define IPV6_LETTERS "0123456789abcdefABCDEF:."
+#define APPEND(text, size, ...) say((text) + strlen(text), (size)-strlen(text), __VA_ARGS__)
+
+/* ---- images ---- */
+
+bool source_is_ceph(const char *source)
+{
+	return strncmp(source, CEPH_PREFIX, strlen(CEPH_PREFIX)) == 0;
+}
+
+static bool split(const char *name, struct ceph_image *out)
+{
+	size_t size = strcspn(name, "/");
+	const char *image = name + size + (name[size] == '/');
+	say(out->pool, sizeof out->pool, "%.*s", (int)size, name);
+	say(out->name, sizeof out->name, "%s", image);
+	return size < sizeof out->pool && strlen(image) < sizeof out->name &&
+	       program_volume_name(out->pool) && (name[size] == '\0' || program_volume_name(image));
+}
+
+bool ceph_image_parse(const char *source, struct ceph_image *out)
+{
+	return source_is_ceph(source) && split(source + strlen(CEPH_PREFIX), out);
+}
+
+bool ceph_disk_is_ours(const char *name, const char *secret_usage)
+{
+	struct ceph_image image;
+	size_t size = strlen(CEPH_SECRET_PREFIX);
+	return strncmp(secret_usage, CEPH_SECRET_PREFIX, size) == 0 && split(name, &image) &&
+	       image.name[0] != '\0' && strcmp(secret_usage + size, image.pool) == 0;
+}
+
+/* ---- monitors ---- */
+
+static bool is_ipv6(const char *text)
+{
+	char endpoint[CEPH_MONITORS_SIZE + 4];
+	struct address address;
+	struct error ignored;
+	say(endpoint, sizeof endpoint, "[%s]:1", text);
+	return strchr(text, ':') != NULL && text[strspn(text, IPV6_LETTERS)] == '\0' &&
+	       address_parse(endpoint, &address, &ignored) == 0;
+}
+
+/* Cuts ":PORT" off `rest`, which must hold nothing else. */
+static bool take_port(char *rest, unsigned *out)
+{
+	uint64_t port = 0;
+	bool legal = rest[0] == '\0' ||
+	             (rest[0] == ':' && decimal_parse(rest + 1, UINT16_MAX, &port) && port > 0);
+	rest[0] = '\0';
+	*out = (unsigned)port;
+	return legal;
+}
+
+bool ceph_monitor_next(const char **list, struct ceph_monitor *out)
+{
+	const char *start = *list + strspn(*list, SEPARATORS);
+	size_t size = strcspn(start, SEPARATORS), bracket = start[0] == '[';
+	char *host = out->host;
+	if (size == 0 || size >= sizeof out->host)
+		return false;
+	*out = (struct ceph_monitor){0};
+	memcpy(host, start + bracket, size - bracket);
+	char *end = bracket ? strchr(host, ']') : host + strspn(host, HOST_LETTERS);
+	if (bracket && end != NULL)
+		*end = '\0';
+	bool legal =
+	    bracket ? end != NULL && take_port(end + 1, &out->port) && is_ipv6(host)
+		    : is_ipv6(host) || (end > host && host[0] != '-' && take_port(end, &out->port));
+	if (legal)
+		*list = start + size;
+	return legal;
+}
+
+bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE])
+{
+	char all[2 * CEPH_MONITORS_SIZE] = "";
+	struct ceph_monitor monitor;
+	unsigned count = 0;
+	while (ceph_monitor_next(&text, &monitor)) {
+		bool bracket = is_ipv6(monitor.host);
+		APPEND(all, sizeof all, "%s%s%s%s", count++ > 0 ? "," : "", bracket ? "[" : "",
+		       monitor.host, bracket ? "]" : "");
+		if (monitor.port != 0)
+			APPEND(all, sizeof all, ":%u", monitor.port);
+	}
+	say(out, CEPH_MONITORS_SIZE, "%s", all);
+	return text[strspn(text, SEPARATORS)] == '\0' && count > 0 && count <= CEPH_MONITORS_MAX &&
+	       strlen(all) < CEPH_MONITORS_SIZE;
+}
+
+/* ---- errors ---- */
+
+static bool mentions(const char *text, int error)
+{
+	char forms[2][16];
+	say(forms[0], sizeof forms[0], "(%d) ", error);
+	say(forms[1], sizeof forms[1], "errno %d]", error);
+	return strstr(text, forms[0]) != NULL || strstr(text, forms[1]) != NULL;
+}
+
+/* A monitor without an address and a missing library are reported as ENOENT too. */
+int ceph_error_read(const char *text, int code)
+{
+	static const char *const absences[] = {"error opening image", "failed to remove snapshot",
+	                                       "error getting omap", "error removing"};
+	if (code == ETIMEDOUT || mentions(text, ETIMEDOUT))
+		return ETIMEDOUT;
+	if (code == EACCES || mentions(text, EACCES) || mentions(text, EPERM) ||
+	    strstr(text, "EACCES") != NULL)
+		return EACCES;
+	if (mentions(text, ENOENT) && strstr(text, "error opening pool") != NULL)
+		return ENXIO;
+	for (size_t i = 0; mentions(text, ENOENT) && i < sizeof absences / sizeof absences[0];
+	     i++) {
+		if (strstr(text, absences[i]) != NULL)
+			return ENOENT;
+	}
+	return EIO;
+}
+
+/* ---- access ---- */
+
+json_t *ceph_access_json(const struct ceph_access *access)
+{
+	return json_pack("{s:s, s:s, s:s}", "monitors", access->monitors, "user", access->user,
+	                 "key", access->key);
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+	return text != NULL ? text : "";
+}
+
+bool ceph_access_read(const json_t *object, struct ceph_access *out)
+{
+	const char *user = text_of(object, "user"), *key = text_of(object, "key");
+	say(out->user, sizeof out->user, "%s", user);
+	say(out->key, sizeof out->key, "%s", key);
+	return ceph_monitors_parse(text_of(object, "monitors"), out->monitors) &&
+	       storage_name_legal(user) && ceph_key_legal(key);
+}
+
+/* None of the names can have a character that XML escapes. */
+bool ceph_source_xml(const char *source, const struct ceph_access *access,
+                     char out[CEPH_SOURCE_XML_SIZE])
+{
+	struct ceph_image image;
+	struct ceph_monitor monitor;
+	if (access == NULL || !ceph_image_parse(source, &image) || image.name[0] == '\0')
+		return false;
+	say(out, CEPH_SOURCE_XML_SIZE, "<source protocol='rbd' name='%s/%s'>", image.pool,
+	    image.name);
+	for (const char *list = access->monitors; ceph_monitor_next(&list, &monitor);) {
+		APPEND(out, CEPH_SOURCE_XML_SIZE, "<host name='%s'", monitor.host);
+		if (monitor.port != 0)
+			APPEND(out, CEPH_SOURCE_XML_SIZE, " port='%u'", monitor.port);
+		APPEND(out, CEPH_SOURCE_XML_SIZE, "/>");
+	}
+	APPEND(out, CEPH_SOURCE_XML_SIZE,
+	       "<auth username='%s'><secret type='ceph' usage='" CEPH_SECRET_PREFIX
+	       "%s'/></auth></source>",
+	       access->user, image.pool);
+	return strlen(out) + 1 < CEPH_SOURCE_XML_SIZE;
+}

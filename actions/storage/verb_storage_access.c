@@ -1,0 +1,87 @@
+/*
+ * verb_storage_access.c: the step of `storage add` and `storage set` in which a host tries the key
+ * of a storage on the network. The key is the operation's blob, so no listing shows it.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/storage/storage_rows.h"
+#include "actions/storage/volume_steps.h"
+#include "proto/text/text.h"
+
+#define VERIFY_TIMEOUT (100 * SECOND)
+
+int storage_take_access(const struct arguments *arguments, struct bytes key,
+                        struct storage_row *row, struct step_why *why)
+{
+	if (storage_driver(row)->change_access != NULL)
+		return storage_driver(row)->change_access(arguments, key, row, why);
+	if (key.size == 0 && arguments_get(arguments, "monitors") == NULL)
+		return 0;
+	verdict_why(why, STEP_FAILED, "a storage of type '%s' takes neither --monitors nor a key",
+	            storage_type_name(row->type));
+	return -EINVAL;
+}
+
+int storage_plan_access(const struct plan_context *context, const struct storage_row *row,
+                        struct operation_plan *out, struct step_why *why)
+{
+	if (storage_driver(row)->verify_access == NULL ||
+	    (context->blob.size == 0 && arguments_get(context->arguments, "monitors") == NULL))
+		return 0;
+	out->targets[0] = storage_marker_node(context->view, row, context->from);
+	if (out->targets[0] != 0 && plan_revised(context, out) &&
+	    memo_set(out->memo, "has_key", context->blob.size > 0 ? "yes" : "no"))
+		return 0;
+	verdict_why(why, STEP_FAILED,
+	            "no host of '%s' is reachable, so its key cannot be checked: essaim node list",
+	            row->name);
+	return -EHOSTUNREACH;
+}
+
+struct bytes storage_given_key(CONTEXT)
+{
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row blob;
+	operation_name(&context->operation->id, name);
+	return context->view->row(context->view->context, REGISTRY_BLOB,
+	                          (struct bytes){name, sizeof name}, &blob)
+	           ? blob.bytes
+	           : text_bytes("");
+}
+
+static CHECK(has_key)
+{
+	return volume_memo_is(context, "has_key", "no") || storage_given_key(context).size > 0
+	           ? STEP_OK
+	           : verdict_why(why, STEP_WAIT, "this node's ledger is behind");
+}
+
+static BUILD(verify)
+{
+	const struct arguments *arguments = &context->operation->arguments;
+	struct storage_row row = {0};
+	bool known = strcmp(context->operation->verb, "add") == 0
+	                 ? storage_row_from(context->view, arguments, &row, why) == 0
+	                 : storage_find(context->view, step_argument(context, "name"), &row, NULL);
+	if (!known || storage_take_access(arguments, storage_given_key(context), &row, why) != 0 ||
+	    storage_driver(&row)->verify_access == NULL)
+		return false;
+	storage_driver(&row)->verify_access(&row, out);
+	return true;
+}
+
+static JUDGE(verified)
+{
+	return result->end == COMMAND_EXITED && result->code == 0
+	           ? STEP_OK
+	           : volume_failed(result, why, STEP_FAILED);
+}
+
+const struct verb_step storage_access_step = {.name = "check the key's rights",
+                                              .check = has_key,
+                                              .act = {verify, verified},
+                                              .repeatable = true,
+                                              .harmless = true,
+                                              .cancellable = true,
+                                              .timeout = VERIFY_TIMEOUT};
