@@ -22,13 +22,13 @@ json_t *disk_end_json(const struct disk_end *end)
 static json_t *disk_json(const struct disk_copy *disk)
 {
 	return json_pack(
-	    "{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*, s:o*, s:o*, s:o*}", "from",
+	    "{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "from",
 	    disk_end_json(&disk->from), "to", disk_end_json(&disk->to), "allocate", disk->allocate,
 	    "verbatim", disk->verbatim, "size", (json_int_t)disk->size_bytes, "data",
 	    (json_int_t)disk->data_bytes, "filled", disk->filled ? json_true() : NULL, "id",
 	    disk->id != 0 ? json_integer((json_int_t)disk->id) : NULL, "shares",
 	    disk->shares ? json_true() : NULL, "padded", disk->padded ? json_true() : NULL,
-	    "adopts", disk->adopts ? json_true() : NULL);
+	    "adopts", disk->adopts ? json_true() : NULL, "exact", disk->exact ? json_true() : NULL);
 }
 
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity)
@@ -145,6 +145,7 @@ static bool read_disk(const json_t *object, struct disk_copy *out)
 	out->filled = read_flag(object, "filled");
 	out->shares = read_flag(object, "shares");
 	out->adopts = read_flag(object, "adopts");
+	out->exact = read_flag(object, "exact");
 	out->padded = read_flag(object, "padded");
 	out->verbatim = read_flag(object, "verbatim");
 	return disk_end_read(json_object_get(object, "from"), &out->from) &&

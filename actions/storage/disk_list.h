@@ -79,7 +79,8 @@ struct disk_copy {
 	bool filled;   /* QEMU allocates all of a thin target, also the zeros */
 	bool shares;   /* The target shares the source's blocks, so nothing is copied. */
 	bool adopts;   /* The target is the source, which becomes a volume. */
-	bool padded;   /* The source is a copy of a DRBD volume, and is larger than `size_bytes`. */
+	bool exact; /* The source is a snapshot's copy, which had `size_bytes` when it was taken. */
+	bool padded; /* The source is a copy of a DRBD volume, and is larger than `size_bytes`. */
 	/* Known after DISKS_INSPECT. Before that, the sizes are the plan's estimates or 0. */
 	bool verbatim; /* the file is copied, and not the disk that the guest sees in it */
 	uint64_t size_bytes, data_bytes;

@@ -39,15 +39,20 @@ int storage_plan_access(const struct plan_context *context, const struct storage
 	return -EHOSTUNREACH;
 }
 
+/* The next read of the ledger would invalidate the blob. */
 struct bytes storage_given_key(CONTEXT)
 {
+	static uint8_t key[CEPH_KEY_MAX + 1];
 	uint8_t name[OPERATION_NAME_SIZE];
 	struct registry_row blob;
 	operation_name(&context->operation->id, name);
-	return context->view->row(context->view->context, REGISTRY_BLOB,
-	                          (struct bytes){name, sizeof name}, &blob)
-	           ? blob.bytes
-	           : text_bytes("");
+	if (!context->view->row(context->view->context, REGISTRY_BLOB,
+	                        (struct bytes){name, sizeof name}, &blob) ||
+	    blob.bytes.size == 0)
+		return text_bytes("");
+	size_t size = blob.bytes.size < sizeof key ? blob.bytes.size : sizeof key;
+	memcpy(key, blob.bytes.data, size);
+	return (struct bytes){key, size};
 }
 
 static CHECK(has_key)

@@ -109,8 +109,11 @@ static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
 			continue;
 		if (disks_folders_ready(&here, &record, true, &why) != STEP_OK)
 			return why.text;
-		for (uint32_t cursor = 0; snapshot_next_file(&record, &cursor, path);)
-			bufferevent_write(t->near, path, strlen(path) + 1);
+		for (uint32_t cursor = 0; snapshot_next_file(&record, &cursor, path);) {
+			const struct disk_copy *disk = cursor <= record.count ? &record.disks[cursor - 1] : NULL;
+			evbuffer_add_printf(bufferevent_get_output(t->near), "%llu %s%c",
+			                    disk != NULL && !disk->to.qcow2 ? (unsigned long long)disk->size_bytes : 0, path, '\0');
+		}
 	}
 	return bufferevent_write(t->near, "", 1) == 0 ? NULL : "out of memory";
 }

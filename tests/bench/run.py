@@ -19,6 +19,7 @@ from backup_extract import backup_extract  # noqa: E402
 from backup_job import backup_job  # noqa: E402
 from backup_speed import backup  # noqa: E402
 from backup_thin import backup_thin  # noqa: E402
+from ceph_speed import ceph  # noqa: E402
 from disk_copy import clone, disk_copy  # noqa: E402
 from import_container import import_container  # noqa: E402
 from import_speed import import_speed  # noqa: E402
@@ -277,6 +278,7 @@ def abuse():
 ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, check, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, machine_failover, facts, abuse)
 ALWAYS += (migration, web_interface, web_requests)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
+BENCHES["ceph"] = ceph
 BENCHES["disk_copy"] = disk_copy
 BENCHES["clone"] = clone
 BENCHES["containers"] = containers

@@ -8,6 +8,7 @@ from typing import Any
 import counter
 from case import case
 from migration_real import is_ready, prepare_host, reading, runs_on
+from pool_hosts import wire_for_ceph
 from site_of import expect, wait_for
 from stack_site import StackSite
 
@@ -23,6 +24,7 @@ class EverydaySite(StackSite):
         self.site = new_site(count=2, whole="b", disk_mib=256)
         self.b = self.site["b"]
         self.b.words += " apparmor=1"
+        wire_for_ceph(self.b)
         self.site.boot()
         prepare_host(self.b)
         self.sh("a", "modprobe drbd; yes old | head -c 134217728 >/dev/vda; vgcreate -q vg0 /dev/vda")

@@ -29,18 +29,19 @@ PROGRAMS = ("/sbin/lvm", "/sbin/dmsetup", "/sbin/kpartx", "/sbin/thin_check", "/
 MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "dm-mod", "dm-snapshot", "dm-thin-pool",
            "dm-mirror", "loop", "drbd", "nf_tables", "ext4", "xfs", "nfsd", "nfsv4", "softdog",
            "crc32c_generic", "sch_tbf", "bridge", "veth", "fuse", "tun", "8021q", "bonding", "vfio",
-           "vfio_iommu_type1", "vfio-pci")
+           "vfio_iommu_type1", "vfio-pci", "rbd")
 # A whole Debian, for what only systemd and dpkg can show: what it has beside the packages above.
 WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-extra-2.1-7", "libsodium23",
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",
          "libexpat1", "libmicrohttpd12", "libvirt0", "libxml2", "libpam-systemd", "libvirt-daemon-system", "qemu-system-x86",
          "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl", "libwslay1", "lxc", "lxcfs",
-         "openssh-client", "libfuse3-3", "libntfs-3g89", "liboath0", "libevent-openssl-2.1-7")
+         "openssh-client", "libfuse3-3", "libntfs-3g89", "liboath0", "libevent-openssl-2.1-7", "ceph-common",
+         "qemu-block-extra")
 RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # The images match the kernel and our build.
 RENAMED = {"trixie": {"libfuse3-3": "libfuse3-4", **{name: name + "t64" for name in (
     "libevent-core-2.1-7", "libevent-extra-2.1-7", "libevent-openssl-2.1-7", "libmicrohttpd12", "libarchive13",
     "libntfs-3g89", "liboath0")}}}
-WHOLE_MIB = 2000
+WHOLE_MIB = 2600
 AGENT_UNIT = """[Unit]
 DefaultDependencies=no
 After=systemd-udevd.service

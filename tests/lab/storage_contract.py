@@ -10,16 +10,22 @@ import counter
 import nfs_real
 from backup_site_real import BackupSite
 from case import case
+from ceph import POOL, Ceph
 from import_files import MIB, contents, vma_parts
+from pool_hosts import DATASET, add_zfs, ceph_options, start_ceph
 from site_of import expect, wait_for
 from stack_site import ACCEPT_PARTITIONS
 
 NEEDS_WHOLE_IMAGE = True
 # By the names of the storages.
-PATHS = {"r0": "/dev/r0/{}", "tank": "", "wide": "/dev/vg0/{}", "nas": "/srv/nas/{}.raw", "vms": "/srv/vms/{}.raw",
+PATHS = {"r0": "/dev/r0/{}", "tank": f"/dev/zvol/{DATASET}/{{}}", "pool": f"{POOL}/{{}}",
+         "wide": "/dev/vg0/{}", "nas": "/srv/nas/{}.raw", "vms": "/srv/vms/{}.raw",
          "fast": "/dev/vg0/{}", "mirror": "/dev/essaim/mirror/{}"}
 # All together would exceed the time limit of a scenario.
-PARTS = {"replicated": ("r0", "mirror"), "logical": ("wide", "fast"), "others": ("tank", "nas", "vms")}
+PARTS = {"replicated": ("r0", "mirror"), "logical": ("wide", "fast"), "folders": ("nas", "vms"), "zfs": ("tank",),
+         "ceph": ("pool",)}
+TYPES = {"r0": "drbd-lvm", "mirror": "drbd", "wide": "lvm-thin", "fast": "lvm", "nas": "nfs", "vms": "dir", "tank": "zfs",
+         "pool": "rbd"}
 BOOT_BYTES = 1024  # The guest writes only here.
 URL = "http://10.9.0.1:8080/image"
 
@@ -27,7 +33,7 @@ URL = "http://10.9.0.1:8080/image"
 class ContractSite(BackupSite):
     def __init__(self, new_site: Any) -> None:
         super().__init__(new_site)
-        image = counter.image(20)[:BOOT_BYTES].ljust(3 * MIB, b"\0") + contents(MIB)
+        self.image = image = counter.image(20)[:BOOT_BYTES].ljust(3 * MIB, b"\0") + contents(MIB)
         for machine in self.site:
             machine.put("/root/image", image)
         self.digest = self.sh("b", "sha256sum /root/image").split()[0]
@@ -37,7 +43,6 @@ class ContractSite(BackupSite):
         nfs_real.serve(self.site["a"], "/dev/vg0/nfs")
         self.sh("b", "mkdir /srv/nas; mount -t nfs -o vers=4.2 10.9.1.1:/ /srv/nas")
         self.run("storage add nas --type nfs --source 10.9.1.1:/ --path /srv/nas --nodes b")
-        self.run("storage add tank --type zfs --pool tank --nodes b")
         self.run(self.create_stack("48M"))
         self.sh("b", "mkdir /srv/home")
         self.run("storage add home --type dir --path /srv/home --nodes b")
@@ -69,6 +74,16 @@ class Contract:
             path = f"$(drbdadm sh-ll-dev {self.lab.resource(f'{self.storage}/{volume}')})"
         self.lab.sh("b", f"dd if={path} bs=4M count=1 iflag=direct | cmp -i {BOOT_BYTES} - /root/image")
 
+    def scribble(self, volume: str) -> None:
+        self.lab.sh("b", f"dd if=/dev/urandom of={self.path(volume)} bs=64k count=1 conv=notrunc,fsync")
+
+    def expect_counting(self, volume: str) -> None:
+        self.lab.counts(self.path(volume))
+
+    def present(self) -> str:
+        return str(self.lab.sh("b", "lvs -o name 2>/dev/null; zfs list -Ht all -o name 2>/dev/null; "
+                                    "ls -A /srv/vms /srv/nas /srv/home"))
+
     def expect_disk(self, guest: str) -> None:
         definition = self.lab.sh("b", f"cat /etc/libvirt/qemu/{guest}.xml")
         expect(f"'{self.path(guest)}'" in definition, f"{guest} is on {self.storage}: {definition}")
@@ -96,7 +111,7 @@ class Contract:
         self.does("volume rename STORAGE/first second")
         self.expect_image("second")
         if self.does("volume snapshot STORAGE/second frozen", "volume-snapshots"):
-            self.lab.sh("b", f"dd if=/dev/urandom of={self.path('second')} bs=64k count=1 conv=notrunc,fsync")
+            self.scribble("second")
             self.expect_image("frozen")
             self.does("volume remove STORAGE/frozen")
         self.does("volume remove STORAGE/second")
@@ -131,7 +146,7 @@ class Contract:
         self.lab.run("vm clone origin live")
         self.lab.run("vm start live")
         if self.does("vm migrate live --storage STORAGE"):
-            self.lab.counts(self.path("live"))
+            self.expect_counting("live")
             self.expect_disk("live")
             self.does("vm confirm live")
             if "shared-blocks" not in self.capabilities:  # snapshots_real.py has the others.
@@ -142,12 +157,43 @@ class Contract:
         self.lab.run("volume confirm live")
 
     def check(self) -> None:
-        def present() -> str:
-            return str(self.lab.sh("b", "lvs -o name 2>/dev/null; ls -A /srv/vms /srv/nas /srv/home"))
-        before = present()
+        before = self.present()
         for part in (self.volumes, self.transfers, self.new_guests, self.guest_snapshots, self.running_guest):
             part()
-        expect(present() == before, f"nothing is left on {self.storage}: {present()}")
+        expect(self.present() == before, f"nothing is left on {self.storage}: {self.present()}")
+
+
+class CephContract(Contract):
+    """Its volumes have no path."""
+
+    def __init__(self, lab: ContractSite, ceph: Ceph) -> None:
+        super().__init__(lab, "pool")
+        self.ceph = ceph
+
+    def expect_image(self, volume: str) -> None:
+        expect(self.ceph.read(volume)[BOOT_BYTES:4 * MIB] == self.lab.image[BOOT_BYTES:], f"{volume} has the image")
+
+    def scribble(self, volume: str) -> None:
+        self.ceph.run("rbd", "bench", "--io-type", "write", "--io-total", "64K", self.path(volume))
+
+    def expect_counting(self, volume: str) -> None:
+        before = counter.parse(self.ceph.read(volume)).count
+        wait_for(lambda: counter.parse(self.ceph.read(volume)).count > before + 1, "the guest counts", 240, 2)
+        expect(counter.parse(self.ceph.read(volume))[1:] == (1, 0), "it has lost nothing")
+
+    def present(self) -> str:
+        return f"{super().present()} {self.ceph.images()} {self.ceph.ask('rbd', 'trash', 'ls', '--all', POOL)}"
+
+
+def contract_of(lab: ContractSite, storage: str) -> Contract:
+    if storage == "pool":
+        ceph = start_ceph(lab.site, "b")
+        lab.run(f"storage add pool {ceph_options('b')}")
+        return CephContract(lab, ceph)
+    if storage == "tank":
+        add_zfs(lab.b)
+        lab.run(f"storage add tank --type zfs --pool {DATASET} --nodes b")
+    return Contract(lab, storage)
 
 
 def split_stack_receives_nothing(lab: ContractSite) -> None:
@@ -159,10 +205,12 @@ def split_stack_receives_nothing(lab: ContractSite) -> None:
 def check_storages(new_site: Any, names: tuple[str, ...]) -> None:
     lab = ContractSite(new_site)
     types = re.findall(r"dir\|[\w|-]+", lab.run("help storage add"))[0].split("|")
-    tested = [lab.essaim(f"storage show {storage}")["type"] for part in PARTS.values() for storage in part]
+    tested = [TYPES[storage] for part in PARTS.values() for storage in part]
     expect(sorted(tested) == sorted(types), f"each of {types} has a storage here")
     for storage in names:
-        Contract(lab, storage).check()
+        contract = contract_of(lab, storage)
+        expect(lab.essaim(f"storage show {storage}")["type"] == TYPES[storage], f"{storage} has its type")
+        contract.check()
     if "r0" in names:
         split_stack_receives_nothing(lab)
 
@@ -177,6 +225,16 @@ def logical(new_site: Any) -> None:
     check_storages(new_site, PARTS["logical"])
 
 
-@case("storage contract: every verb works on zfs, nfs and dir, or is refused for a capability", lasts=1600)
-def others(new_site: Any) -> None:
-    check_storages(new_site, PARTS["others"])
+@case("storage contract: every verb works on nfs and dir, or is refused for a capability", lasts=1600)
+def folders(new_site: Any) -> None:
+    check_storages(new_site, PARTS["folders"])
+
+
+@case("storage contract: every verb works on zfs, or is refused for a capability", lasts=900)
+def zfs(new_site: Any) -> None:
+    check_storages(new_site, PARTS["zfs"])
+
+
+@case("storage contract: every verb works on rbd, or is refused for a capability", lasts=1600)
+def rbd(new_site: Any) -> None:
+    check_storages(new_site, PARTS["ceph"])

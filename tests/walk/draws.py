@@ -206,6 +206,8 @@ def outside_image(p: Picker) -> str:
         return new
     key = p.disk(p.node)
     existing = f"{{{p.one(['path', 'mount', 'link'])}:{key}}}"
+    if str(p.model.disks[key].path).startswith("rbd:"):  # A file's header cannot name the key of its base.
+        return existing
     if p.model.disks[key].node:  # An overlay that all hosts see would have another base on each.
         new = f"{p.site.folders[0]}/image{p.label}.img --new"
     return p.one([existing, f"{new} --base {existing}"])

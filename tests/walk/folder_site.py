@@ -103,8 +103,11 @@ class FolderSite(Daemons):
         for node, folder in itertools.product(self.hosts, self.folders):
             self.run(node, "sh", "-c", 'mkdir -p $0 $0-mount; mount --bind $0 $0-mount; ln -sfnr $0 $0-link', folder)
         for name, shared in self.storages.items():
-            self.c.essaim(1, "storage", "add", name, "--type", "dir", "--path", STORAGES[name],
-                          "--nodes", ",".join(self.hosts), *["--shared"] * shared, as_json=False)
+            self.add_storage(name, shared)
+
+    def add_storage(self, name: str, shared: bool) -> None:
+        self.c.essaim(1, "storage", "add", name, "--type", "dir", "--path", STORAGES[name],
+                      "--nodes", ",".join(self.hosts), *["--shared"] * shared, as_json=False)
 
     def sees_storages(self, node: daemon.Daemon) -> bool:
         states = [seen["state"] for storage in node.ask("storage list")["declared"] for seen in storage["seen"]]

@@ -1,6 +1,8 @@
 """What an administrator does without essaim, as `outside VERB` in scripts."""
 import os
 
+import ceph
+import lab
 import stamps
 from access import Site
 from cluster import expect
@@ -9,6 +11,8 @@ from rules import Event, input_number
 DOMAIN = """<domain type='qemu'><name>{}</name><memory unit='MiB'>16</memory>
 <os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features>
 <devices>{}<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
+CEPH_SOURCE = (f"<source protocol='rbd' name='{{}}'><host name='{lab.ROUTER}'/><auth username='{ceph.USER}'>"
+               f"<secret type='ceph' usage='essaim-{ceph.POOL}'/></auth></source>")
 VIRSH = ("virsh", "-q", "-c", "qemu:///system")
 REPOSITORY_CHANGES = {
     "walk copy": "mkdir copy; cd vault; cp -r config keys ../copy; cd ../copy; mkdir data index locks snapshots; "
@@ -21,7 +25,10 @@ REPOSITORY_CHANGES = {
 def disk_xml(site: Site, node: str, path: str, target: str, mode: str = "") -> str:
     kind, source = ("block", "dev") if path.startswith("/dev/") else ("file", "file")
     driver = "qcow2" if stamps.is_qcow2(site.read(node, path)) else "raw"
-    return (f"<disk type='{kind}'><driver name='qemu' type='{driver}' cache='none'/><source {source}='{path}'/>"
+    element = f"<source {source}='{path}'/>"
+    if path.startswith("rbd:"):
+        kind, element = "network", CEPH_SOURCE.format(path.removeprefix("rbd:"))
+    return (f"<disk type='{kind}'><driver name='qemu' type='{driver}' cache='none'/>{element}"
             f"<target dev='{target}'/>{mode and f'<{mode}/>'}</disk>")
 
 

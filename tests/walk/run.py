@@ -54,7 +54,7 @@ def guesses(journal: Journal) -> Iterator[list[Step]]:
     return shrinker.guesses(steps_of(journal), changed, used)
 
 
-def shorten(journal: Journal, seconds: float) -> Journal:
+def shorten(journal: Journal, seconds: float, ceph: bool = False) -> Journal:
     """The journal of the shortest replay that ends with the same kind of fault."""
     best, until = journal, time.monotonic() + seconds
     tried: set[str] = set()
@@ -65,7 +65,7 @@ def shorten(journal: Journal, seconds: float) -> Journal:
         if time.monotonic() >= until or text in tried:
             return False
         tried.add(text)
-        replay, _ = trial({"script": text, "go_on": True}, quiet=True)
+        replay, _ = trial({"script": text, "go_on": True, "ceph": ceph}, quiet=True)
         if len(replay) == len(steps) and journal[-1]["kinds"][0] in replay[-1]["kinds"]:
             best = replay
         return best is replay
@@ -90,7 +90,7 @@ def report_faults(journal: Journal, asked: argparse.Namespace) -> int:
             name = re.sub(r"\W+", "-", f"{line['names']} {line['kinds'][0]}").strip("-")
             cases.setdefault(name, []).append(journal[:length])
     for name, alike in cases.items():
-        text = script_of(shorten(min(alike, key=lambda case: len(next(guesses(case)))), asked.shrink))
+        text = script_of(shorten(min(alike, key=lambda case: len(next(guesses(case)))), asked.shrink, asked.ceph))
         print(f"FAIL {name}")
         if asked.shrink:
             print(text)
@@ -102,7 +102,7 @@ def report_faults(journal: Journal, asked: argparse.Namespace) -> int:
 
 def passes(order: dict[str, Any], asked: argparse.Namespace) -> bool:
     started = time.monotonic()
-    journal, clean = trial(order | {"go_on": asked.go_on}, keep=asked.keep)
+    journal, clean = trial(order | {"go_on": asked.go_on, "ceph": asked.ceph}, keep=asked.keep)
     results = Counter(result for line in journal for _, result in line["given"])
     print(f"# {results.total()} commands in {time.monotonic() - started:.0f} s:",
           ", ".join(f"{count} {result}" for result, count in results.most_common()))
@@ -114,6 +114,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("scripts", nargs="*", type=Path, metavar="SCRIPT", help="replay these files or folders")
     parser.add_argument("--commands", type=int, metavar="N", help="how many to draw (100; none after scripts)")
     parser.add_argument("--containers", type=int, metavar="N", help="how many to draw in a walk over containers")
+    parser.add_argument("--ceph", action="store_true", help="make the shared storage a real Ceph pool")
     parser.add_argument("--seed", type=int, default=random.randrange(10 ** 6), metavar="N")
     parser.add_argument("--go-on", action="store_true", help="continue after a fault")
     parser.add_argument("--shrink", type=int, metavar="SECONDS", help="the time for each fault (300; 0 for a replay)")

@@ -85,6 +85,8 @@ def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
     uuid, drives = root.findtext("uuid", ""), {}
     for disk in root.findall("devices/disk"):
         path = attribute(disk, "source", "file") or attribute(disk, "source", "dev")
+        if attribute(disk, "source", "protocol") == "rbd":
+            path = f"rbd:{attribute(disk, 'source', 'name')}"
         private = disk.find("readonly") is None and disk.find("shareable") is None
         drives[attribute(disk, "target", "dev")] = Source(site.identity(node, path), path,
                                                           attribute(disk, "driver", "type"), private)
@@ -161,7 +163,7 @@ class Surveyor:
 
     def list_kept(self, volumes: dict[tuple[str, str], str]) -> list[Kept]:
         def identity(node: str, path: str) -> str:
-            if path.startswith("/"):
+            if path.startswith(("/", "rbd:")):
                 return self.site.identity(node, path)
             return volumes.get((node, path)) or volumes.get(("", path), "")
         return [Kept(row["operation"], row["owner"], row["path"], identity(row["node"], row["path"]), row["expires"])

@@ -20,6 +20,7 @@ from container_walker import ContainerWalker
 from folder_site import FolderSite
 from generator import Generator
 from model import Fault
+from pool_site import CephWalkSite
 from script import Step
 from walker import Report, Walker
 
@@ -79,8 +80,9 @@ def main(folder: Path) -> int:
     clusters: list[Any] = []
     order = json.loads((folder / "order").read_text())
     containers = "containers" in order or " ct create " in order.get("script", "")
+    site = CephWalkSite if order.get("ceph") else FolderSite
     with (folder / "journal").open("w") as journal:
-        for line in walk_containers(clusters, order) if containers else walk(FolderSite(clusters), order):
+        for line in walk_containers(clusters, order) if containers else walk(site(clusters), order):
             print(json.dumps(line), file=journal, flush=True)
     problems = [problem for cluster in clusters for problem in cluster.close()]
     print(*problems, sep="\n")

@@ -12,6 +12,9 @@
 #define VM_NVRAM_PATH VM_NVRAM_FOLDER "/%s_VARS.fd"
 /* Of a new machine, with a random number: another host, or a kept state, may have a namesake. */
 #define VM_NEW_NVRAM_PATH VM_NVRAM_FOLDER "/%s_VARS.%08x.fd"
+/* Beside absent UEFI variables or TPM state: a revert has removed them, so other copies are
+ * outdated. */
+#define VM_RESET_SUFFIX ".essaim-reset"
 #define VM_TPM_FOLDER "/var/lib/libvirt/swtpm"
 /* Files of ours, by UUID: a deleted machine's definition, and snapshots during a migration. */
 #define VM_ARCHIVE_PREFIX VM_QEMU_FOLDER "/essaim-definition-"

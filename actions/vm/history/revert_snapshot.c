@@ -61,14 +61,13 @@ int revert_copy_disk(struct revert *r, struct state_disk *disk, struct disk_loca
 	return disk_check_replica_pools(r->context->view, copy, r->why);
 }
 
-/* A state volume would bring the present files back at the next start. */
 void revert_blank_firmware(struct revert *r)
 {
 	static struct vm_seen then; /* too large for the stack */
 	const struct engine_view *view = r->context->view;
 	const struct vm_row *row = &r->state.guest.row;
 	struct vm_need need;
-	if (r->firmware_lost || vm_replicas_of(view, row)->has_state)
+	if (r->firmware_lost)
 		return;
 	vm_described_as_recorded(view, row, &then);
 	for (uint32_t cursor = 0; vm_needs_next(&then.needs, &cursor, &need);) {

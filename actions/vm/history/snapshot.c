@@ -261,6 +261,7 @@ bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
 void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk)
 {
 	disk->from = kept->to;
+	disk->exact = true;
 	disk->padded = kept->from.kind == DISK_DEVICE;
 	disk->size_bytes = kept->size_bytes;
 	disk->data_bytes = kept->data_bytes;

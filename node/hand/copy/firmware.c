@@ -29,6 +29,7 @@ struct names {
 	const char *path;
 	char kept[DISK_KEPT_PATH_SIZE], origin[DISK_KEPT_PATH_SIZE], pending[DISK_KEPT_PATH_SIZE];
 	char was_absent[DISK_KEPT_PATH_SIZE + 8]; /* an empty file, while a snapshot returns */
+	char reset[DISK_KEPT_PATH_SIZE + sizeof VM_RESET_SUFFIX];
 };
 
 static bool next(const struct disk_list *list, size_t *index, struct names *out)
@@ -42,6 +43,7 @@ static bool next(const struct disk_list *list, size_t *index, struct names *out)
 	disk_kept_name(out->path, list->origin, out->origin);
 	disk_kept_name(out->path, "-new", out->pending);
 	say(out->was_absent, sizeof out->was_absent, "%s-none", out->kept);
+	say(out->reset, sizeof out->reset, "%s" VM_RESET_SUFFIX, out->path);
 	return true;
 }
 
@@ -80,15 +82,13 @@ static void set_aside(const struct names *names)
 		file_rename(names->path, names->kept);
 }
 
-static void note_if_absent(const struct names *names)
+static void create_note(const char *path)
 {
-	if (path_exists(names->path) || path_exists(names->kept))
-		return;
-	int fd = open(names->was_absent, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
-		fail_errno("create", names->was_absent);
+		fail_errno("create", path);
 	close(fd);
-	sync_folder_of(names->was_absent);
+	sync_folder_of(path);
 }
 
 void firmware_recover(const struct disk_list *list)
@@ -96,6 +96,8 @@ void firmware_recover(const struct disk_list *list)
 	struct names names;
 	for (size_t i = 0; next(list, &i, &names);) {
 		if (list->blank_firmware >> (i - 1) & 1) {
+			if (path_exists(names.path))
+				create_note(names.reset);
 			set_aside(&names);
 			continue;
 		}
@@ -104,8 +106,8 @@ void firmware_recover(const struct disk_list *list)
 		if (!path_exists(names.origin))
 			continue;
 		copy_to_pending(names.origin, &names);
-		if (is_snapshot(list))
-			note_if_absent(&names);
+		if (is_snapshot(list) && !path_exists(names.path) && !path_exists(names.kept))
+			create_note(names.was_absent);
 		set_aside(&names);
 		file_rename(names.pending, names.path);
 	}
@@ -121,12 +123,17 @@ void firmware_unrecover(const struct disk_list *list)
 		if (path_exists(names.kept))
 			file_rename(names.kept, names.path);
 		file_delete(names.was_absent);
+		if (path_exists(names.path))
+			file_delete(names.reset);
 	}
 }
 
 void firmware_release(const struct disk_list *list)
 {
 	struct names names;
-	for (size_t i = 0; next(list, &i, &names);)
+	for (size_t i = 0; next(list, &i, &names);) {
 		file_delete(names.was_absent);
+		if (path_exists(names.path))
+			file_delete(names.reset);
+	}
 }

@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actions/engine/verb.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "node/hand/copy/secondary.h"
@@ -104,6 +106,9 @@ void sources_inspect(const struct disk_list *list)
 			pool_inspect(list, &disk);
 		else if (disk.from.kind != DISK_LVM || !disk.shares) /* It may stay inactive. */
 			inspect_contents(list, &disk);
+		if (disk.exact && !disk.from.qcow2 && disk.size_bytes < list->disks[i].size_bytes)
+			fail_with(CAUSE_EXIT(CAUSE_MISSING),
+			          "%s was truncated after the snapshot was taken", disk.from.path);
 		if (disk.padded)
 			disk.size_bytes = list->disks[i].size_bytes;
 		printf("%llu %llu %d ", (unsigned long long)disk.size_bytes,
@@ -126,6 +131,14 @@ void sources_observe(const struct disk_list *list)
 	}
 }
 
+static void forget_reset(const struct disk_end *state)
+{
+	char note[DISK_PATH_SIZE + sizeof VM_RESET_SUFFIX];
+	say(note, sizeof note, "%s" VM_RESET_SUFFIX, state->path);
+	if (state->kind == DISK_FILE)
+		file_delete(note);
+}
+
 /* A deleted machine has no state if it never ran, and may have lost a disk. */
 void sources_keep(const struct disk_list *list)
 {
@@ -135,8 +148,10 @@ void sources_keep(const struct disk_list *list)
 		if (!disk_kept_path(list, i, kept))
 			continue;
 		if (!driver_of(from)->exists(kept)) {
-			if (list->deleted[0] != '\0' && !exists(from))
+			if (list->deleted[0] != '\0' && !exists(from)) {
+				forget_reset(from);
 				continue;
+			}
 			if (access(from->path, F_OK) == 0 && !is_state_folder(from->path))
 				require_no_writer(from->path);
 			driver_of(from)->rename(from->path, kept);

@@ -1,5 +1,6 @@
 #include "node/hand/virt/inspect.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -16,6 +17,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/storage/disk_list.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/ceph/client.h"
 #include "node/hand/virt/host.h"
 #include "proto/records/storage.h"
@@ -201,27 +203,52 @@ int inspect_print_identity(const char *path)
 	return VIRT_DONE;
 }
 
+/* A missing or empty folder may be a file system that is not mounted. */
+static bool has_neighbours(const char *path)
+{
+	char folder[PATH_MAX];
+	unsigned entries = 0;
+	DIR *listing = path_beside(path, ".", folder) ? opendir(folder) : NULL;
+	while (listing != NULL && entries <= 2 && readdir(listing) != NULL)
+		entries++;
+	if (listing != NULL)
+		closedir(listing);
+	return entries > 2;
+}
+
+static int note_if_missing(const char *path, uint64_t size_bytes, json_t *missing)
+{
+	struct inspection found;
+	bool answered = inspect_path(path, false, &found);
+	if (source_is_ceph(path))
+		found.error = ceph_image_info(path, NULL);
+	if (!answered || (found.error != 0 && found.error != ENOENT))
+		return virt_fail(VIRT_FAILED, "the storage of %s does not answer", path);
+	if (found.error == ENOENT && !source_is_ceph(path) &&
+	    !disk_path_is_below(path, VM_TPM_FOLDER) &&
+	    !disk_path_is_below(path, VM_NVRAM_FOLDER) && !has_neighbours(path))
+		return virt_fail(VIRT_FAILED, "the folder of %s is empty, and may not be mounted",
+		                 path);
+	if (found.error == ENOENT ||
+	    (S_ISREG(found.status.st_mode) && (uint64_t)found.status.st_size < size_bytes))
+		json_array_append_new(missing, json_string(path));
+	return VIRT_DONE;
+}
+
 int inspect_print_missing(void)
 {
-	char *path = NULL;
+	char *line = NULL, *path;
 	size_t capacity = 0;
-	struct inspection found;
 	int code = VIRT_DONE;
 	json_t *missing = json_array(), *answer = json_pack("{s:o}", "missing", missing);
-	while (code == VIRT_DONE && getdelim(&path, &capacity, '\0', stdin) > 1) {
-		bool answered = inspect_path(path, false, &found);
-		if (source_is_ceph(path))
-			found.error = ceph_image_info(path, NULL);
-		if (!answered || (found.error != 0 && found.error != ENOENT))
-			code =
-			    virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
-		else if (found.error == ENOENT)
-			json_array_append_new(missing, json_string(path));
+	while (code == VIRT_DONE && getdelim(&line, &capacity, '\0', stdin) > 1) {
+		uint64_t size_bytes = strtoull(line, &path, 10);
+		code = note_if_missing(path + (*path == ' '), size_bytes, missing);
 	}
 	if (code == VIRT_DONE)
 		json_dumpf(answer, stdout, JSON_COMPACT);
 	json_decref(answer);
-	free(path);
+	free(line);
 	return code;
 }
 

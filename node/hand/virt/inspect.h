@@ -37,8 +37,8 @@ int inspect_print_identity(const char *path);
 /* Prints "yes" if a new file in that folder can share the blocks of `path`. */
 int inspect_print_reflinks(const char *path, const char *folder);
 /*
- * Reads paths, each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...]} with those
- * that do not exist.
+ * Reads "SIZE PATH", each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...]} with
+ * those that do not exist, and the files that are smaller. Fails if it cannot tell.
  */
 int inspect_print_missing(void);
 

@@ -7,6 +7,7 @@
 #include "actions/vm/definition/vm_definition.h"
 #include "node/hand/virt/edit/nodes.h"
 #include "node/hand/virt/qemu_files.h"
+#include "node/hand/virt/state/state.h"
 #include "proto/text/shell.h"
 
 #define POLL_US 20000
@@ -81,6 +82,7 @@ static int boot(virDomainPtr domain, const char *xml)
 		qemu_files_report_closed(virDomainGetConnect(domain), xml, &resolved.vm.needs);
 		return code;
 	}
+	state_forget_resets(&resolved.vm.needs);
 	/* Memory that was saved during a pause is restored paused. */
 	return saved && has_state(domain, VIR_DOMAIN_PAUSED) && virDomainResume(domain) < 0
 	           ? virt_failed()

@@ -27,7 +27,25 @@ static const char *key_of(const struct vm_need *need)
 	return need->kind == NEED_TPM ? "tpm" : "nvram";
 }
 
+static const char *reset_key_of(const struct vm_need *need)
+{
+	return need->kind == NEED_TPM ? "tpm_reset" : "nvram_reset";
+}
+
+static char *reset_note(const char *root, char out[PATH_MAX])
+{
+	say(out, PATH_MAX, "%s" VM_RESET_SUFFIX, root);
+	return out;
+}
+
 /* ---- reading ---- */
+
+bool state_is_reset(const char *root)
+{
+	char note[PATH_MAX];
+	return access(root, F_OK) != 0 && errno == ENOENT &&
+	       access(reset_note(root, note), F_OK) == 0;
+}
 
 /* The contents in base64. NULL: see errno. */
 static json_t *read_file(const char *path, size_t size)
@@ -126,6 +144,8 @@ int virt_export(virConnectPtr libvirt, virDomainPtr domain)
 		if (vm_need_is_state(&need) &&
 		    json_object_set_new(all, key_of(&need), read_state(need.source)) < 0)
 			code = VIRT_FAILED;
+		if (vm_need_is_state(&need) && state_is_reset(need.source))
+			json_object_set_new(all, reset_key_of(&need), json_true());
 	}
 	parked_path(xml, parked);
 	if (code == VIRT_DONE && access(parked, F_OK) == 0 &&
@@ -165,13 +185,41 @@ static bool make_folders_of(char *path)
 	return made;
 }
 
+static const char *kept_name(const char *path, char out[PATH_MAX])
+{
+	struct timespec now;
+	clock_gettime(CLOCK_REALTIME, &now);
+	say(out, PATH_MAX, "%s" OURS "%lld.%09ld", path, (long long)now.tv_sec, now.tv_nsec);
+	return out;
+}
+
 static bool set_aside(const char *path)
 {
 	char kept[PATH_MAX];
-	struct timespec now;
-	clock_gettime(CLOCK_REALTIME, &now);
-	say(kept, sizeof kept, "%s" OURS "%lld.%09ld", path, (long long)now.tv_sec, now.tv_nsec);
-	return link(path, kept) == 0 || errno == ENOENT;
+	return link(path, kept_name(path, kept)) == 0 || errno == ENOENT;
+}
+
+int state_reset(const char *root)
+{
+	char note[PATH_MAX], kept[PATH_MAX];
+	int fd = make_folders_of(reset_note(root, note))
+	             ? open(note, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)
+	             : -1;
+	return fd >= 0 && close(fd) == 0 &&
+	               (rename(root, kept_name(root, kept)) == 0 || errno == ENOENT) &&
+	               sync_folder_of(root)
+	           ? VIRT_DONE
+	           : virt_fail(VIRT_FAILED, "cannot reset %s: %s", root, strerror(errno));
+}
+
+void state_forget_resets(const struct vm_needs *needs)
+{
+	char note[PATH_MAX];
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(needs, &cursor, &need);) {
+		if (vm_need_is_state(&need))
+			unlink(reset_note(need.source, note));
+	}
 }
 
 static bool write_new(const char *path, const json_t *contents)
@@ -215,6 +263,8 @@ int write_state(const char *root, json_t *files)
 		return virt_fail(VIRT_FAILED, "the state for %s is missing", root);
 	if (json_object_size(files) == 0)
 		return VIRT_DONE;
+	char note[PATH_MAX];
+	unlink(reset_note(root, note));
 	json_t *present = read_state(root);
 	int code = present == NULL ? VIRT_FAILED : VIRT_DONE;
 	json_object_foreach(files, name, contents)
@@ -280,7 +330,9 @@ static int import(virConnectPtr libvirt, const struct vm_uuid *uuid, const json_
 	for (uint32_t cursor = 0;
 	     code == VIRT_DONE && vm_needs_next(&read.vm.needs, &cursor, &need);) {
 		if (vm_need_is_state(&need))
-			code = write_state(need.source, json_object_get(all, key_of(&need)));
+			code = json_is_true(json_object_get(all, reset_key_of(&need)))
+			           ? state_reset(need.source)
+			           : write_state(need.source, json_object_get(all, key_of(&need)));
 	}
 	char parked[PATH_MAX];
 	parked_path(xml, parked);

@@ -4,7 +4,8 @@
  *     export UUID ==the cluster's encrypted stream==> import UUID
  *     {"definition": XML, "nvram": {"": BASE64}, "tpm": {"/tpm2/tpm2-00.permall": BASE64, ...}}
  *
- * "snapshots" has the file of edit/snapshots.c, if there is one.
+ * "snapshots" has the file of edit/snapshots.c, if there is one. "nvram_reset" and "tpm_reset" are
+ * true if a revert has removed that state, and then the importing host sets its own aside.
  *
  * Invariants
  *   1. No state is deleted. The exporting host keeps its files, and a file that the importing host
@@ -24,6 +25,12 @@
 /* One file or folder, in the format above. NULL: the error is printed. */
 json_t *read_state(const char *path);
 int write_state(const char *root, json_t *files);
+/* Whether the state is absent because a revert has removed it. */
+bool state_is_reset(const char *root);
+/* Makes that so here. What was there is kept. */
+int state_reset(const char *root);
+/* At a start, libvirt makes the state anew. */
+void state_forget_resets(const struct vm_needs *needs);
 int state_write_text(const char *path, const char *text);
 /* The word `variables UUID FROM TO`. A machine that has never run has none to copy. */
 int state_copy_variables(virConnectPtr libvirt, const struct vm_uuid *owner, const char *from,

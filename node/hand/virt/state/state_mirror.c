@@ -166,7 +166,7 @@ static int save(struct mirror *m, instant closed)
 		json_t *files = read_stable(json_string_value(path));
 		if (files == NULL)
 			return VIRT_FAILED;
-		if (json_object_size(files) > 0 &&
+		if ((json_object_size(files) > 0 || state_is_reset(json_string_value(path))) &&
 		    !json_equal(files, json_object_get(saved, key))) {
 			json_object_set(saved, key, files);
 			changed = true;
@@ -190,7 +190,9 @@ static int restore(const struct mirror *m)
 	json_object_foreach(json_object_get(m->note, "paths"), key, path)
 	{
 		json_t *files = json_object_get(json_object_get(m->record, "files"), key);
-		if (files != NULL && write_state(json_string_value(path), files) != VIRT_DONE)
+		const char *root = json_string_value(path);
+		if (files != NULL && (json_object_size(files) > 0 ? write_state(root, files)
+		                                                  : state_reset(root)) != VIRT_DONE)
 			return VIRT_FAILED;
 	}
 	return VIRT_DONE;

@@ -24,6 +24,7 @@
  *
  * Invariants
  *   1. State that has vanished from the host, as after a migration, stays on the device.
+ *      State that a revert has removed is recorded without files.
  *   2. A file that is replaced is kept (state.h).
  *   3. These words do not need libvirt, and a frozen device delays no other machine.
  *   4. Several watchers can run at once: essaimd has one, and essaim-state.service outlives it.

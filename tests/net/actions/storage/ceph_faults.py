@@ -65,7 +65,7 @@ def keys(clusters: list[Any]) -> None:
     s.ceph.run("ceph", "auth", "rm", f"client.{USER}")
     key = client(s, USER, "profile rbd", f"profile rbd pool={POOL}")
     s.becomes("missing", "rejects the key")
-    s.c.found(3, "STORAGE_MISSING", "n1", says=("rejects the key",))
+    s.c.found(3, "STORAGE_MISSING", "n1", says=("pool",))
     s.fails("vm", "start", "web", says="rejects the key")
     s.do("storage", "set", "pool", "--key-file", s.key_file(key), "--monitors", f"{lab.ROUTER}:3300")
     s.becomes("fine")
@@ -92,15 +92,15 @@ def hangs_or_is_full(clusters: list[Any]) -> None:
     create(s, "web")
     s.do("vm", "snapshot", "web", "good")
     s.do("volume", "upload", local_file(s, "image", IMAGE), "pool/spare")
-    term = s.c[1].status()["term"]
+    generation = s.c[1].status()["generation"]
     with s.ceph.frozen("osd"):
         s.fails("vm", "start", "web", says="does not answer")
-        s.becomes("stale", "does not answer")
+        s.becomes("hangs", "does not answer")
         s.c.found(3, "STORAGE_STALE", "n2", says=("pool",))
         s.do("volume", "create", "local/other", "1M", "--node", "n1")
         expect("VOLUME_MISSING" not in s.c.codes(3), "no volume counts as absent")
         expect("lost" not in s.do("vm", "history", "web"), "nor does a snapshot")
-    expect(s.c[1].status()["term"] == term, "the master has kept its lease")
+    expect(s.c[1].status()["generation"] == generation, "the master has kept its lease")
     s.becomes("fine")
 
     s.ceph.run("ceph", "osd", "pool", "set-quota", POOL, "max_bytes", 1 << 20)
@@ -170,7 +170,8 @@ def fail_over(clusters: list[Any]) -> None:
     expect(":0/0" not in blocked, f"no host was blocklisted: {blocked}")
 
     s.c.network.heal()
-    s.h.become(3, "uefi", {"n2": "running"})
+    s.c.wait_whole()
+    shows(s.h, 1, "uefi", node="n2", state="running")
     time.sleep(2)
     expect(len(copies(s)) == 1, "the former host leaves the copy alone")
     s.do_on(3, "vm", "stop", "uefi")

@@ -85,3 +85,8 @@ def newest_state_wins(clusters):
         a.attach("start", "edited")
         a.write("migrated")
         a.attach("running", "migrated")
+        a.files[0].rename(a.files[0].with_suffix(".essaim-reset"))  # as a revert does
+        assert a.call("attach-state", "7", "running").returncode == 0
+        b.write("stale")
+        assert b.call("attach-state", "7", "failover").returncode == 0
+        assert not b.files[0].exists() and b.files[1].read_text() == "migrated", "a reset is replicated too"

@@ -98,6 +98,22 @@ def fail_next_definition(s: Site) -> None:
     flag.touch()
 
 
+@case("snapshot: a reset of the firmware holds on a host that has the guest's former state", lasts=25)
+def reset_travels(clusters: list[Any]) -> None:
+    s = site(clusters)
+    run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@vms", "--node", "n1", "--firmware", "uefi", "--tpm")
+    for words in ("vm snapshot web new", "vm start web", "vm stop web"):
+        run(s, *words.split())
+    former = state_files(s.h, 1, "web", shown(s.h, "web")["uuid"])
+    run(s, "vm", "migrate", "web", "--to", "n2")
+    revert(s, "new")
+    expect(all(file.exists() for file in former), "the former host still has its files")
+    run(s, "vm", "migrate", "web", "--to", "n1")
+    expect(not any(file.exists() for file in former), "they are set aside when the guest returns")
+    run(s, "vm", "start", "web")
+    expect(not list(Path(s.h[1].folder).rglob("*.essaim-reset")), "the start ends the reset")
+
+
 @case("snapshot: one from before the first boot resets the firmware, and lost copies are reported", lasts=25)
 def blank_and_lost(clusters: list[Any]) -> None:
     s = site(clusters)
@@ -120,6 +136,12 @@ def blank_and_lost(clusters: list[Any]) -> None:
     expect(snapshots(s)["good"]["firmware_lost"] and "unchecked" not in state, "the history shows the loss")
     expect("gets new UEFI" in run(s, "vm", "clone", "web", "twin", "--snapshot", "good"), "so does a clone")
     expect("do not return" in run(s, "vm", "revert", "web", "--to", "good", "--confirm", "web"), "and a revert")
+    s.run(1, "mount", "-t", "tmpfs", "tmpfs", f"{LOCAL}/local")
+    expect("unchecked" in snapshots(s)["good"], "an empty folder may just not be mounted")
+    s.run(1, "umount", f"{LOCAL}/local")
+    os.truncate(s.file(1, state["disks"][0]["path"]), MIB // 2)
+    expect(snapshots(s)["good"]["disks"][0]["contents"] == "lost", "a truncated copy is shown")
+    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="was truncated", dry_run=False)
     s.file(1, state["disks"][0]["path"]).unlink()
     state = snapshots(s)["good"]
     expect(not state["whole"] and state["disks"][0]["contents"] == "lost", f"a lost disk is shown: {state}")
