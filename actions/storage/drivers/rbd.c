@@ -87,9 +87,7 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	else if (!pool->mounted)
 		SEEN_AS(out, STORAGE_MISSING, "Ceph rejects the key: ceph auth get client.%s",
 		        row->ceph.user);
-	else if (pool->size == 0)
-		SEEN_AS(out, STORAGE_FINE, "Ceph does not report its free space: ceph status");
-	else if (!pool->writable)
+	else if (pool->size != 0 && pool->free == 0)
 		SEEN_AS(out, STORAGE_FINE, "the pool is full: ceph df");
 }
 

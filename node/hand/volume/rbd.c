@@ -103,8 +103,8 @@ static int probe(const char *place)
 		                             : FILE_FAILED,
 		          "%s", ceph_reason());
 	measure(place, &size, &left);
-	printf("mounted yes\nsize %llu\nfree %llu\nwritable %s\n", (unsigned long long)size,
-	       (unsigned long long)left, size != 0 && left == 0 ? "no" : "yes");
+	printf("mounted yes\nsize %llu\nfree %llu\nwritable yes\n", (unsigned long long)size,
+	       (unsigned long long)left);
 	for (size_t i = 0; i < json_array_size(names); i++) {
 		const char *name = json_string_value(json_array_get(names, i));
 		if (name != NULL && program_volume_name(name))

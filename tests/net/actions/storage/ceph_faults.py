@@ -107,7 +107,7 @@ def hangs_or_is_full(clusters: list[Any]) -> None:
     s.becomes("fine", "the pool is full")
     s.c.found(3, "STORAGE_FULL", says=("pool",))
     s.fails("volume", "create", "pool/more", "4M", says="free")
-    s.fails("vm", "snapshot", "web", says="free")
+    s.fails("vm", "snapshot", "web", says="is full")
     s.do("vm", "remove-snapshot", "web", "good")
     s.do("volume", "remove", "pool/spare")
     expect(s.ceph.images() == ["web"], f"space can be freed in a full pool: {s.ceph.images()}")
@@ -175,5 +175,6 @@ def fail_over(clusters: list[Any]) -> None:
     time.sleep(2)
     expect(len(copies(s)) == 1, "the former host leaves the copy alone")
     s.do_on(3, "vm", "stop", "uefi")
-    s.do_on(3, "vm", "delete", "uefi", "--confirm", "uefi")
+    wait_for(lambda: s.c.essaim(3, "vm", "delete", "uefi", "--confirm", "uefi", check=False).returncode == 0,
+             "it is deleted once all hosts answer", 60, 2)
     wait_for(lambda: not copies(s), "the copy goes with the machine", 60, 1)
