@@ -120,11 +120,15 @@ int ceph_error_read(const char *text, int code)
 	                                       "error getting omap", "error removing"};
 	if (code == ETIMEDOUT || mentions(text, ETIMEDOUT))
 		return ETIMEDOUT;
+	if (mentions(text, EDQUOT) || mentions(text, ENOSPC))
+		return ENOSPC;
 	if (code == EACCES || mentions(text, EACCES) || mentions(text, EPERM) ||
 	    strstr(text, "EACCES") != NULL)
 		return EACCES;
 	if (mentions(text, ENOENT) && strstr(text, "error opening pool") != NULL)
 		return ENXIO;
+	if (strstr(text, "No such key: ") != NULL)
+		return ENOENT;
 	for (size_t i = 0; mentions(text, ENOENT) && i < sizeof absences / sizeof absences[0];
 	     i++) {
 		if (strstr(text, absences[i]) != NULL)

@@ -255,6 +255,8 @@ static int check_target(const struct engine_view *view, const struct disk_list *
 	if (seen.state == STORAGE_UNSEEN && storage_has(storage, CAPABILITY_LOGICAL) &&
 	    (!storage->shared || view_level(view) >= STACK_TARGET_LEVEL))
 		return 0;
+	if (seen.state == STORAGE_UNSEEN && storage_is_pooled(storage))
+		return 0; /* The step waits, as for a storage that was just added. */
 	if (seen.state != STORAGE_FINE || seen.why[0] != '\0')
 		return REFUSE(-ENOENT,
 		              "'%s' cannot be used on '%s' (%s): essaim storage list --node %s",

@@ -63,8 +63,13 @@ static uint32_t far_count(const struct tunnels *ts)
 	return count;
 }
 
-/* What `accepts` wants to read: as this node's own ledger has it, so that nobody need send it. False: it has none. */
-static bool give_definition(struct tunnel *t, const char *uuid)
+static const char *give_text(struct tunnel *t, struct bytes text)
+{
+	return bufferevent_write(t->near, text.data, text.size) == 0 && bufferevent_write(t->near, "", 1) == 0 ? NULL : "out of memory";
+}
+
+/* What `accepts` wants to read: as this node's own ledger has it, so that nobody need send it. NULL, or why not. */
+static const char *give_definition(struct tunnel *t, const char *uuid)
 {
 	static _Alignas(16) uint8_t memory[VM_ROW_ARENA]; /* both large, and one thread */
 	static struct vm_row row;
@@ -76,20 +81,20 @@ static bool give_definition(struct tunnel *t, const char *uuid)
 		if (view.key.size == 0 || view.key.data[0] != REGISTRY_MACHINE || !vm_row_decode(view.value, &arena, &row) ||
 		    !vm_uuid_equal(&row.uuid, &wanted))
 			continue;
-		return bufferevent_write(t->near, row.definition.data, row.definition.size) == 0 && bufferevent_write(t->near, "", 1) == 0;
+		return give_text(t, row.definition);
 	}
-	return false;
+	return "its host does not know that machine yet: try again";
 }
 
 /* The same for `draft`, from the kept state with that tag. */
-static bool give_kept_definition(struct tunnel *t, const char *tag)
+static const char *give_kept_definition(struct tunnel *t, const char *tag)
 {
 	static struct guest_state state; /* too large for the stack */
-	const struct bytes *xml = &state.guest.row.definition;
 	struct now now;
 	body_clock_read(&now);
-	return state_decode(kept_state(engine_body_view(t->all->body->engine, &now), tag), &state) &&
-	       bufferevent_write(t->near, xml->data, xml->size) == 0 && bufferevent_write(t->near, "", 1) == 0;
+	return state_decode(kept_state(engine_body_view(t->all->body->engine, &now), tag), &state)
+	           ? give_text(t, state.guest.row.definition)
+	           : "its host does not know that snapshot yet: try again";
 }
 
 /* The paths come from this node's ledger, so that no other file can be probed. NULL, or why not. */
@@ -189,6 +194,24 @@ static const char *begin_listing(struct tunnel *t, const char **name)
 	return "it does not know that storage yet";
 }
 
+/* Some helpers read from this node's ledger. NULL, or why not. */
+static const char *give_input(struct tunnel *t, const char *const *words, uint32_t count)
+{
+	static const struct {
+		const char *word;
+		uint32_t argument;
+		const char *(*give)(struct tunnel *t, const char *argument);
+	} inputs[] = {
+		{"accepts", 1, give_definition}, {"admits", 1, give_definition}, {"receives", 1, give_definition},
+		{"draft", 3, give_kept_definition}, {SNAPSHOT_FILES_WORD, 1, give_snapshot_files},
+	};
+	for (size_t i = 0; i < sizeof inputs / sizeof inputs[0]; i++) {
+		if (count > inputs[i].argument && strcmp(words[0], inputs[i].word) == 0)
+			return inputs[i].give(t, words[inputs[i].argument]);
+	}
+	return NULL;
+}
+
 /* NULL, or why not. */
 static const char *start_helper(struct tunnel *t, struct bytes words)
 {
@@ -215,16 +238,7 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		close(pair[1]);
 		return "out of memory";
 	}
-	if (request.count >= 2 && (strcmp(list[0], "accepts") == 0 || strcmp(list[0], "admits") == 0 || strcmp(list[0], "receives") == 0) &&
-	    !give_definition(t, list[1])) {
-		close(pair[1]);
-		return "its host does not know that machine yet: try again";
-	}
-	if (request.count == 4 && strcmp(list[0], "draft") == 0 && !give_kept_definition(t, list[3])) {
-		close(pair[1]);
-		return "its host does not know that snapshot yet: try again";
-	}
-	if (request.count == 2 && strcmp(list[0], SNAPSHOT_FILES_WORD) == 0 && (why = give_snapshot_files(t, list[1])) != NULL) {
+	if ((why = give_input(t, list, request.count)) != NULL) {
 		close(pair[1]);
 		return why;
 	}

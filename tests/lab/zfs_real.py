@@ -10,7 +10,7 @@ from site_of import expect, wait_for
 
 NEEDS_WHOLE_IMAGE = True
 ZVOLS = f"/dev/zvol/{DATASET}"
-# A guest has used its whole disk for LVM, with the name of the host's own volume group.
+# A guest has used its whole disk for LVM.
 GUEST_LVM = """set -e; truncate -s 16M /root/lvm; device=$(losetup -f --show /root/lvm)
 vgcreate -q --devices $device guest $device; lvcreate -q -y -an -Zn --devices $device -L 4M -n root guest
 losetup -d $device"""
@@ -73,16 +73,23 @@ printf 'memory: 16\\nvga: none\\nvirtio0: local-zfs:vm-100-disk-0\\n' >100.conf"
     expect(lab.has_image("vm-100-disk-0"), "the zvol is a volume now")
 
 
+def is_seen_by_udev(lab: ZfsSite, volume: str) -> bool:
+    """This property makes udev activate a volume group."""
+    device = f"$(realpath {ZVOLS}/{volume})"
+    return "ID_FS_TYPE=LVM2_member" in lab.sh("b", f"udevadm trigger --settle -c add {device}; udevadm info {device}")
+
+
 def guest_data_stays_inactive(lab: ZfsSite) -> None:
     lab.sh("b", GUEST_LVM)
+    lab.b.put("/etc/lvm/lvmlocal.conf", 'devices { global_filter = [ "a|^/dev/[vz]d|", "r|.*|" ] }\n')
     lab.run("volume upload /root/lvm tank/nested")
-    lab.sh("b", f"udevadm trigger --settle -c add $(realpath {ZVOLS}/nested); sleep 5; udevadm settle")
-    expect("guest-root" not in lab.sh("b", "dmsetup ls"), "the host has not activated the guest's volume group")
-    expect("guest" not in lab.sh("b", "/usr/libexec/essaim/essaim-lvm vgs"), "and essaim does not see it")
-    lab.sh("b", f"set -e; zfs create -V 16M {DATASET}/host; udevadm settle; dd if=/root/lvm of={ZVOLS}/host conv=fsync bs=1M")
-    lab.sh("b", f"udevadm trigger --settle -c add $(realpath {ZVOLS}/host)")
-    wait_for(lambda: "guest-root" in lab.sh("b", "dmsetup ls"), "the same data in another zvol is activated", 60, 2)
-    lab.sh("b", "dmsetup remove guest-root")
+    expect(not is_seen_by_udev(lab, "nested") and "guest-root" not in lab.sh("b", "dmsetup ls"),
+           "the host has not activated the guest's volume group")
+    expect("guest" in lab.sh("b", "vgs") and "guest" not in lab.sh("b", "/usr/libexec/essaim/essaim-lvm vgs"),
+           "and essaim does not see it")
+    lab.sh("b", f"zfs create -V 16M {DATASET}/host && udevadm settle && dd if=/root/lvm of={ZVOLS}/host conv=fsync")
+    expect(is_seen_by_udev(lab, "host"), "a zvol of the host itself is treated as before")
+    lab.sh("b", f"vgchange -an guest; udevadm settle; zfs destroy {DATASET}/host")
 
 
 def exported_pool_is_not_empty(lab: ZfsSite) -> None:

@@ -129,6 +129,11 @@ static int explain(const char *source, int errors, int code)
 		               "Ceph rejects the key for %s, or it lacks a right: ceph auth get "
 		               "client.%s",
 		               CEPH_SPEC(source), access != NULL ? access->user : "NAME");
+	if (error == ENOSPC)
+		return EXPLAIN(
+		    error,
+		    "Ceph is full, and cannot even delete %s until you raise its limit: ceph df",
+		    CEPH_SPEC(source));
 	if (error == ENXIO)
 		return EXPLAIN(error, "Ceph has no pool '%.*s': ceph osd pool ls",
 		               (int)strcspn(CEPH_SPEC(source), "/"), CEPH_SPEC(source));

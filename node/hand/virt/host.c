@@ -88,9 +88,12 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX])
 	return VIRT_DONE;
 }
 
-static int has_image(const char *source)
+/* In a full pool an image can be examined, but QEMU would hang when it opens it for writing. */
+static int has_image(const char *source, bool starting)
 {
-	int error = ceph_image_info(source, NULL);
+	const struct ceph_command opening = {
+	    source, CEPH_WORDS("rbd", "image-meta", "list", CEPH_SPEC(source))};
+	int error = starting ? ceph_run(&opening, NULL) : ceph_image_info(source, NULL);
 	if (error == ENOENT)
 		return virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing\tessaim volume list",
 		                 source);
@@ -100,7 +103,7 @@ static int has_image(const char *source)
 int virt_disk_exists(const char *source)
 {
 	if (source_is_ceph(source))
-		return has_image(source);
+		return has_image(source, false);
 	return access(source, F_OK) == 0 || virt_volume_is_inactive(source)
 	           ? VIRT_DONE
 	           : virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", source);
@@ -111,7 +114,7 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 {
 	struct stat file;
 	if (source_is_ceph(disk->source))
-		return has_image(disk->source);
+		return has_image(disk->source, starting);
 	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)

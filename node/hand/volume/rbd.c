@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
@@ -38,10 +39,16 @@ static json_t *ask(const struct ceph_command *command)
 	return answer;
 }
 
-static void change(const struct ceph_command *command)
+/* A change that times out may still happen, so it gets more time than a question. */
+static int try_change(struct ceph_command *command)
 {
-	has_changed_something = true;
-	rbd_check(ceph_run(command, NULL));
+	has_changed_something = command->slow = true;
+	return ceph_run(command, NULL);
+}
+
+static void change(struct ceph_command *command)
+{
+	rbd_check(try_change(command));
 }
 
 static const char *text_at(const json_t *object, const char *key)
@@ -138,6 +145,27 @@ void rbd_verify(const char *place)
 
 /* ---- reading ---- */
 
+/* `rbd image-meta` would count as a client of the image, and hangs in a full pool. */
+static void read_tag(const char *source, const char *id, char out[VOLUME_TAG_MAX + 1])
+{
+	char header[SPEC_SIZE];
+	struct ceph_image image;
+	int fd = -1;
+	say(header, sizeof header, "rbd_header.%s", id);
+	if (id[0] == '\0' || !ceph_image_parse(source, &image))
+		return;
+	const struct ceph_command command = {source,
+	                                     CEPH_WORDS("rados", "--pool", image.pool, "getomapval",
+	                                                header, "metadata_" TAG_KEY, "-")};
+	int error = ceph_run_for_output(&command, &fd);
+	if (error == ENOENT)
+		return;
+	rbd_check(error);
+	if (read(fd, out, VOLUME_TAG_MAX) < 0)
+		fail_errno("read the tag of", source);
+	close(fd);
+}
+
 static struct pool_volume look(const char *source)
 {
 	json_t *info = NULL;
@@ -148,10 +176,7 @@ static struct pool_volume look(const char *source)
 	struct pool_volume volume = {.exists = true,
 	                             .size_bytes = number_at(info, "size"),
 	                             .id = text_hash(text_at(info, "id"), 0) >> 1};
-	json_t *entries =
-	    ask(RBD(source, "image-meta", "list", "--format=json", CEPH_SPEC(source)));
-	say(volume.tag, sizeof volume.tag, "%s", text_at(entries, TAG_KEY));
-	json_decref(entries);
+	read_tag(source, text_at(info, "id"), volume.tag);
 	json_decref(info);
 	return volume;
 }
@@ -241,9 +266,8 @@ static void clone_image(const char *source, const char *tag, const char *new_sou
 static void drop_snapshot(const char *source, const char *tag)
 {
 	char spec[SPEC_SIZE];
-	has_changed_something = true;
-	int error = ceph_run(
-	    RBD(source, "snap", "rm", "--no-progress", snapshot_spec(source, tag, spec)), NULL);
+	int error = try_change(
+	    RBD(source, "snap", "rm", "--no-progress", snapshot_spec(source, tag, spec)));
 	rbd_check(error == ENOENT ? 0 : error);
 }
 
@@ -256,9 +280,8 @@ static void remove_image(const char *source)
 			drop_snapshot(source, text_at(json_array_get(snapshots, i), "name"));
 	}
 	json_decref(snapshots);
-	change(&(struct ceph_command){source,
-	                              CEPH_WORDS("rbd", "rm", "--no-progress", CEPH_SPEC(source)),
-	                              .slow = true, .finishes = true});
+	change(&(struct ceph_command){
+	    source, CEPH_WORDS("rbd", "rm", "--no-progress", CEPH_SPEC(source)), .finishes = true});
 }
 
 /* A parent in the trash has no name, only its ID. */
@@ -277,7 +300,7 @@ static void limit_depth(const char *source)
 	}
 	json_decref(info);
 	if (depth > DEPTH_MAX)
-		change(SLOW_RBD(source, "flatten", "--no-progress", CEPH_SPEC(source)));
+		change(RBD(source, "flatten", "--no-progress", CEPH_SPEC(source)));
 }
 
 const struct pool_kind rbd_kind = {

@@ -108,9 +108,12 @@ def hangs_or_is_full(clusters: list[Any]) -> None:
     s.c.found(3, "STORAGE_FULL", says=("pool",))
     s.fails("volume", "create", "pool/more", "4M", says="free")
     s.fails("vm", "snapshot", "web", says="is full")
+    s.fails("vm", "start", "web", says="is full")
+    s.ceph.run("ceph", "osd", "pool", "set-quota", POOL, "max_bytes", 0)
+    wait_for(lambda: s.seen() == [("fine", "")] * 2, "the pool has room again", 60, 0.5)
     s.do("vm", "remove-snapshot", "web", "good")
     s.do("volume", "remove", "pool/spare")
-    expect(s.ceph.images() == ["web"], f"space can be freed in a full pool: {s.ceph.images()}")
+    expect(s.ceph.images() == ["web"], f"the refusals have left nothing: {s.ceph.images()}")
 
 
 def acknowledged(s: CephSite, node: int) -> list[soak_guest.Write]:

@@ -48,6 +48,9 @@ static void only_an_answer_of_the_pool_means_absent(void **state)
 	    {"rbd: error opening image web: (110) Connection timed out", 110, ETIMEDOUT},
 	    {"rbd: error opening image web: (1) Operation not permitted", 1, EACCES},
 	    {"[errno 13] RADOS permission denied (error connecting to the cluster)", 13, EACCES},
+	    {"failed to add image to trash: (122) Disk quota exceeded\nrbd: delete error: (2) No "
+	     "such",
+	     2, ENOSPC},
 	    {"", 2, EIO},
 	};
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
