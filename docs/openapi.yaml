@@ -1383,11 +1383,13 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "type": {"type": "string", "enum": ["dir", "nfs", "zfs", "lvm", "lvm-thin", "drbd", "drbd-lvm"], "description": "its type; required"}
+                "type": {"type": "string", "enum": ["dir", "nfs", "zfs", "rbd", "lvm", "lvm-thin", "drbd", "drbd-lvm"], "description": "its type; required"}
                 "path": {"type": "string", "description": "dir, nfs: the folder"}
                 "source": {"type": "string", "description": "nfs: the export that is mounted on the folder"}
                 "vg": {"type": "string", "description": "lvm, lvm-thin, drbd-lvm: the volume group"}
-                "pool": {"type": "string", "description": "lvm-thin: its thin pool; zfs: POOL/DATASET"}
+                "pool": {"type": "string", "description": "lvm-thin: its thin pool; zfs: POOL/DATASET; rbd: Ceph's pool"}
+                "monitors": {"type": "string", "description": "rbd: the addresses or names of Ceph's monitors"}
+                "user": {"type": "string", "description": "rbd: the name of the Ceph client"}
                 "resource": {"type": "string", "description": "drbd-lvm: the DRBD resource that holds the volume group"}
                 "on": {"type": "string", "description": "drbd: the lvm or lvm-thin storage that holds the copies"}
                 "network": {"type": "string", "description": "drbd: the replication network; default: the cluster's"}
@@ -1396,6 +1398,7 @@ paths:
                 "shared": {"type": "boolean", "description": "dir, lvm: all its nodes access the same data"}
                 "adopt": {"type": "boolean", "description": "reuse a marker file that belongs to no storage of this cluster"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "ceph_key": {"type": "string", "description": "rbd: the client's key"}
               required: ["name"]
       responses:
         '200':
@@ -1421,7 +1424,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: storageSet
-      summary: "change a storage's nodes or network, or whether it is shared"
+      summary: "change a storage's nodes, network or key, or whether it is shared"
       x-command: storage set
       x-role: admin
       parameters:
@@ -1437,7 +1440,9 @@ paths:
                 "nodes": {"type": "string", "description": "the nodes that have the storage"}
                 "shared": {"type": "string", "enum": ["yes", "no"], "description": "dir, lvm: whether all its nodes access the same data"}
                 "network": {"type": "string", "description": "drbd: replicate over this network, or 'cluster' for the cluster addresses"}
+                "monitors": {"type": "string", "description": "rbd: the addresses or names of Ceph's monitors"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "ceph_key": {"type": "string", "description": "rbd: the client's key"}
       responses:
         '200':
           description: Done.
@@ -4462,7 +4467,7 @@ components:
       properties:
         name: {type: string}
         id: {type: string}
-        type: {type: string, enum: [dir, nfs, zfs, lvm, lvm-thin, drbd, drbd-lvm]}
+        type: {type: string, enum: [dir, nfs, zfs, rbd, lvm, lvm-thin, drbd, drbd-lvm]}
         shared: {type: boolean}
         path: {type: string}
         source: {type: string}
@@ -4470,6 +4475,8 @@ components:
         pool: {type: string}
         network: {type: string}
         port: {type: integer}
+        monitors: {type: string}
+        user: {type: string}
         capabilities: {type: array, items: {type: string}}
         all_nodes: {type: boolean}
         nodes: {type: array, items: {type: string}}

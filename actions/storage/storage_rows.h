@@ -41,6 +41,8 @@ int storage_mirrors_allow(const struct engine_view *view, const char *name, cons
 /* Takes --monitors and the key, which may be empty. */
 int storage_take_access(const struct arguments *arguments, struct bytes key, struct storage_row *row, struct step_why *why);
 /* If one of them is given, selects the verb's revised steps and a host for them. */
+/* Refuses to take a storage on the network away from the host of a guest that uses it. */
+int storage_check_clients(const struct engine_view *view, const struct storage_row *row, struct step_why *why);
 int storage_plan_access(const struct plan_context *context, const struct storage_row *row, struct operation_plan *out,
                         struct step_why *why);
 struct bytes storage_given_key(const struct step_context *context);

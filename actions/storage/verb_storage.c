@@ -180,6 +180,8 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 		r = places_allow(context->view, &row, why);
 	if (r == 0)
 		r = volumes_allow(context->view, &row, why);
+	if (r == 0)
+		r = storage_check_clients(context->view, &row, why);
 	bool mark = r == 0 && storage_find(context->view, row.name, &before, NULL) && !storage_marked(&before);
 	if (r == 0)
 		r = plan_marking(context, &row, mark, out, why);

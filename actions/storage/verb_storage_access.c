@@ -7,6 +7,9 @@
 
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_steps.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/vm_rows.h"
+#include "proto/text/shell.h"
 #include "proto/text/text.h"
 
 #define VERIFY_TIMEOUT (100 * SECOND)
@@ -21,6 +24,32 @@ int storage_take_access(const struct arguments *arguments, struct bytes key,
 	verdict_why(why, STEP_FAILED, "a storage of type '%s' takes neither --monitors nor a key",
 	            storage_type_name(row->type));
 	return -EINVAL;
+}
+
+int storage_check_clients(const struct engine_view *view, const struct storage_row *row,
+                          struct step_why *why)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	struct engine_member host;
+	struct vm_needs needs;
+	struct vm_need need;
+	for (uint32_t cursor = 0;
+	     storage_has(row, CAPABILITY_NETWORK) && vm_next(view, &cursor, &kept);) {
+		if (storage_on(row, kept.row.node) ||
+		    !view_member_by_id(view, kept.row.node, &host))
+			continue;
+		vm_needs_written(kept.row.definition, &needs);
+		for (uint32_t at = 0; vm_needs_next(&needs, &at, &need);) {
+			if (need.kind != NEED_DISK || !storage_driver(row)->holds(row, need.source))
+				continue;
+			verdict_why(
+			    why, STEP_FAILED,
+			    "'%s' uses it on '%s', which would lose its key: essaim vm migrate %s",
+			    kept.row.name, host.name, SHELL_WORD(kept.row.name));
+			return -EBUSY;
+		}
+	}
+	return 0;
 }
 
 int storage_plan_access(const struct plan_context *context, const struct storage_row *row,

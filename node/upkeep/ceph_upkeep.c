@@ -67,10 +67,34 @@ static bool has_succeeded(struct lane *lane, const struct hand_result *result)
 	return well;
 }
 
+static struct copied *find(const struct vm_uuid *uuid)
+{
+	for (uint32_t i = 0; i < upkeep.count; i++) {
+		if (vm_uuid_equal(&upkeep.machines[i].uuid, uuid))
+			return &upkeep.machines[i];
+	}
+	return NULL;
+}
+
+/* An earlier daemon has attached these. */
+static void take_over(const char *lines)
+{
+	char text[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	for (size_t size = 0; *lines != '\0'; lines += size + (lines[size] == '\n')) {
+		size = strcspn(lines, "\n");
+		say(text, sizeof text, "%.*s", (int)size, lines);
+		if (vm_uuid_parse(text, &uuid) && find(&uuid) == NULL && upkeep.count < VMS_MAX)
+			upkeep.machines[upkeep.count++] = (struct copied){.uuid = uuid};
+	}
+}
+
 /* ---- keys ---- */
 
 static void on_keys(void *context, const struct hand_result *result)
 {
+	if (result->out.size > 0)
+		take_over((const char *)result->out.data);
 	upkeep.stored_keys = has_succeeded(&upkeep.keys, result) ? upkeep.wanted_keys : 0;
 }
 
@@ -102,15 +126,6 @@ static bool tend_keys(const struct engine_view *view, node_id self)
 }
 
 /* ---- UEFI variables and TPM state ---- */
-
-static struct copied *find(const struct vm_uuid *uuid)
-{
-	for (uint32_t i = 0; i < upkeep.count; i++) {
-		if (vm_uuid_equal(&upkeep.machines[i].uuid, uuid))
-			return &upkeep.machines[i];
-	}
-	return NULL;
-}
 
 static void on_state(void *context, const struct hand_result *result)
 {

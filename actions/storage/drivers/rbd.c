@@ -33,6 +33,10 @@ static int configure(const struct engine_view *view, const struct arguments *arg
 	if (monitors == NULL || user == NULL)
 		return REFUSE(-EINVAL, "a storage of type 'rbd' needs --monitors, --user and "
 		                       "--key-file: essaim help storage add");
+	if (strchr(row->pool, '/') != NULL)
+		return REFUSE(
+		    -EINVAL,
+		    "--pool takes the name of a pool; Ceph's namespaces are not supported");
 	user += strncmp(user, CLIENT, strlen(CLIENT)) == 0 ? strlen(CLIENT) : 0;
 	if (!storage_name_legal(user))
 		return REFUSE(-EINVAL,
@@ -85,7 +89,8 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 		SEEN_AS(out, STORAGE_MISSING,
 		        "Ceph's client is missing: apt install ceph-common qemu-block-extra");
 	else if (!pool->mounted)
-		SEEN_AS(out, STORAGE_MISSING, "Ceph rejects the key: ceph auth get client.%s",
+		SEEN_AS(out, STORAGE_MISSING,
+		        "Ceph rejects the key, or its writes: ceph auth get client.%s",
 		        row->ceph.user);
 	else if (pool->size != 0 && pool->free == 0)
 		SEEN_AS(out, STORAGE_FINE, "the pool is full: ceph df");

@@ -72,7 +72,6 @@
 		.examples = {{"essaim storage add fast --type lvm --vg vg0", "each node's own vg0"},
 			     {"essaim storage add vms --type nfs --path /srv/vms --source nas:/vms", NULL},
 			     {"essaim storage add mirror --type drbd --nodes a,b --on fast", NULL},
-			     {"essaim storage add r0 --type drbd-lvm --resource r0 --vg vg_r0 --nodes a,b", NULL},
 			     {"essaim storage add pool --type rbd --monitors m1,m2,m3 --pool vms --user essaim --key-file key", NULL}},
 		TAKES_CEPH_KEY,
 		.show = CLIENT(show_done),

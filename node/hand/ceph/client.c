@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
@@ -22,6 +23,7 @@
 #define QUERY_TIMEOUT_S 10 /* of one request to a monitor or OSD */
 #define DATA_TIMEOUT_S 60
 #define COMMAND_TIMEOUT_MS 40000
+#define DEAD_CLIENT_S 33 /* Ceph drops it after 30 seconds. */
 #define ERRORS_MAX 4096
 #define EXPORTS_PATH RESTIC_FOLDER "/exports"
 #define EXPORT_SLOTS 8 /* for each image: locks on bytes of that file */
@@ -122,8 +124,9 @@ static int explain(const char *source, int errors, int code)
 		memset(at, '*', strlen(access->key));
 	int error = ceph_error_read(text, code);
 	if (error == ETIMEDOUT)
-		return EXPLAIN(error, "Ceph does not answer for %s, or is full: ceph status",
-		               CEPH_SPEC(source));
+		return EXPLAIN(error,
+		               "Ceph at %.100s does not answer for %s, or is full: ceph status",
+		               access != NULL ? access->monitors : "?", CEPH_SPEC(source));
 	if (error == EACCES)
 		return EXPLAIN(error,
 		               "Ceph rejects the key for %s, or it lacks a right: ceph auth get "
@@ -238,15 +241,28 @@ static size_t count_exports(const char *source)
 	return count;
 }
 
-int ceph_image_clients(const char *source, bool but_exports, size_t *out)
+static time_t seconds_now(void)
 {
-	json_t *status = NULL;
-	int error = ask_about(source, "status", "watchers", &status);
-	size_t all = json_array_size(json_object_get(status, "watchers")),
-	       ours = but_exports ? count_exports(source) : 0;
-	*out = all > ours ? all - ours : 0;
-	json_decref(status);
-	return error;
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec;
+}
+
+int ceph_image_await_unused(const char *source, bool but_exports)
+{
+	for (time_t end = seconds_now() + DEAD_CLIENT_S;; sleep(1)) {
+		json_t *status = NULL;
+		bool last = seconds_now() >= end;
+		int error = ask_about(source, "status", "watchers", &status);
+		size_t clients = json_array_size(json_object_get(status, "watchers"));
+		json_decref(status);
+		if (error != 0 || clients <= (but_exports ? count_exports(source) : 0))
+			return error;
+		if (last)
+			return EXPLAIN(EBUSY,
+			               "'%s' is in use by another client of Ceph: rbd status %s",
+			               source, CEPH_SPEC(source));
+	}
 }
 
 /* ---- exports ---- */

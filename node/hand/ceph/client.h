@@ -33,6 +33,10 @@ void ceph_assume_access(const struct ceph_access *access);
 /* Leaves exactly one file for each member of `pools`. False: see errno. */
 bool ceph_store_access(json_t *pools);
 
+/* A link to "rbd:POOL", with a UUID as its suffix: this host has copied that machine's state there.
+ */
+#define CEPH_STATE_LINK CEPH_FOLDER "/.state-"
+
 /* ---- client.c ---- */
 
 struct ceph_command {
@@ -53,8 +57,11 @@ int ceph_run_for_output(const struct ceph_command *command, int *out);
 /* `out` may be NULL. It gets the report of `rbd info`. */
 int ceph_image_info(const char *source, json_t **out);
 int ceph_image_size(const char *source, uint64_t *out);
-/* Its clients on all hosts. With `but_exports`, those of this host's exports do not count. */
-int ceph_image_clients(const char *source, bool but_exports, size_t *out);
+/*
+ * EBUSY: it has a client on some host. This waits until Ceph would have dropped a dead one. With
+ * `but_exports`, this host's exports do not count.
+ */
+int ceph_image_await_unused(const char *source, bool but_exports);
 
 /* An image that qemu-nbd serves for one connection. */
 struct ceph_export {

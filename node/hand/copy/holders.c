@@ -21,8 +21,6 @@
 
 #define ATTEMPTS 20
 #define ATTEMPT_US 100000
-#define CEPH_ATTEMPTS 6
-#define CEPH_ATTEMPT_US 400000
 
 static bool is_locked(int fd, off_t byte)
 {
@@ -60,15 +58,10 @@ static bool is_held(const char *path, bool by_readers)
 /* A client cannot be told from a reader. Only this host's own copies are known to be harmless. */
 static void require_no_client(const char *source, bool but_exports)
 {
-	size_t clients = 0;
-	for (int attempt = 0; attempt < CEPH_ATTEMPTS; attempt++, usleep(CEPH_ATTEMPT_US)) {
-		rbd_check(ceph_image_clients(source, but_exports, &clients));
-		if (clients == 0)
-			return;
-	}
-	fail_with(CAUSE_EXIT(CAUSE_IN_USE),
-	          "'%s' is in use, or its user died less than 30 seconds ago: rbd status %s",
-	          source, CEPH_SPEC(source));
+	int error = ceph_image_await_unused(source, but_exports);
+	if (error == EBUSY)
+		fail_with(CAUSE_EXIT(CAUSE_IN_USE), "%s", ceph_reason());
+	rbd_check(error);
 }
 
 static void require_free(const char *path, bool of_readers)

@@ -14,8 +14,11 @@
 
 #include "actions/storage/disk_list.h"
 #include "node/hand/ceph/client.h"
+#include "node/hand/common/zvol_link.h"
 #include "node/net/host_links.h"
 #include "proto/text/shell.h"
+
+#define ZVOL_LINK_S 5
 
 /* ---- input and output ---- */
 
@@ -100,6 +103,21 @@ static int has_image(const char *source, bool starting)
 	return error == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
 }
 
+/* Ceph would let both write. A host that was fenced is no longer a client by the end of the wait.
+ */
+static int image_is_unused(const char *source)
+{
+	int error = ceph_image_await_unused(source, true);
+	return error == 0 ? VIRT_DONE
+	                  : virt_fail(error == EBUSY ? CAUSE_EXIT(CAUSE_IN_USE) : VIRT_REFUSED,
+	                              "%s", ceph_reason());
+}
+
+static bool is_exclusive(const struct vm_need *disk)
+{
+	return (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)) == 0;
+}
+
 int virt_disk_exists(const char *source)
 {
 	if (source_is_ceph(source))
@@ -113,16 +131,25 @@ int virt_disk_exists(const char *source)
 int virt_has_file(const struct vm_need *disk, bool starting)
 {
 	struct stat file;
-	if (source_is_ceph(disk->source))
-		return has_image(disk->source, starting);
+	if (source_is_ceph(disk->source)) {
+		int code = has_image(disk->source, starting);
+		return code == VIRT_DONE && starting && is_exclusive(disk)
+		           ? image_is_unused(disk->source)
+		           : code;
+	}
+	if (source_is_zvol(disk->source) &&
+	    !zvol_link_await(disk->source, starting ? ZVOL_LINK_S : 0) &&
+	    access(disk->source, F_OK) == 0)
+		return virt_fail(VIRT_REFUSED,
+		                 "the link %s leads to another volume\tudevadm trigger",
+		                 disk->source);
 	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)
 		return virt_fail(errno == ENOENT ? CAUSE_EXIT(CAUSE_MISSING) : VIRT_REFUSED,
 		                 "its %s %s cannot be used: %s\tessaim volume list",
 		                 vm_need_kind_name(disk->kind), disk->source, strerror(errno));
-	if (!S_ISBLK(file.st_mode) ||
-	    (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)))
+	if (!S_ISBLK(file.st_mode) || !is_exclusive(disk))
 		return VIRT_DONE;
 	int fd = open(disk->source, O_RDONLY | O_EXCL | O_CLOEXEC);
 	if (fd < 0 && errno == EMEDIUMTYPE &&

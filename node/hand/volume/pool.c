@@ -1,11 +1,22 @@
 #include "node/hand/volume/pool.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "actions/engine/verb.h"
 #include "actions/storage/disk_kept.h"
 
+#define TAG_HASH_DIGITS 16
+
 /* ---- any volume ---- */
+
+bool pool_is_tag(const char *name)
+{
+	int end = 0, hash = 0;
+	sscanf(name, "essaim-%*[0-9]-%n%*[0-9a-f]%n", &hash, &end);
+	return end - hash == TAG_HASH_DIGITS &&
+	       name[(size_t)end + strspn(name + end, ".0123456789")] == '\0';
+}
 
 struct pool_volume pool_require(const char *source, const char *tag)
 {
@@ -62,6 +73,7 @@ static void rename_volume(const char *source, const char *new_source)
 {
 	pool_kind_of(source)->require_unused(source);
 	pool_kind_of(source)->rename(source, new_source);
+	pool_kind_of(source)->await(new_source);
 }
 
 static void remove_volume(const char *source)
@@ -191,6 +203,14 @@ static void publish(const struct new_disk *t)
 	kind->await(t->end->path);
 }
 
+static void release(const struct new_disk *t)
+{
+	if (!t->disk->adopts || kind_of(t)->hide_contents == NULL)
+		return;
+	kind_of(t)->hide_contents(t->end->path);
+	kind_of(t)->await(t->end->path);
+}
+
 const struct volume_driver pooled_driver = {
     .create = create,
     .prepare_sharing = prepare_sharing,
@@ -198,7 +218,7 @@ const struct volume_driver pooled_driver = {
     .find = find,
     .publish = publish,
     .is_published = is_published,
-    .release = skip_target,
+    .release = release,
     .discard = discard,
     .space = space,
     .activate = activate,

@@ -15,15 +15,14 @@
  * WORD". Further words:
  *
  *     verify PLACE    tries the access on stdin (actions/storage/ceph.h), and checks its rights
- *     configure       stores {POOL: ACCESS, ...} from stdin, and defines libvirt's secrets
+ *     configure       stores {POOL: ACCESS, ...} from stdin, and defines libvirt's secrets.
+ *                     It prints the UUIDs whose state this host has copied into a pool.
  *     owns DEVICE     for udev: succeeds if that zvol has a tag
  */
 #ifndef ESSAIM_HAND_POOL_H
 #define ESSAIM_HAND_POOL_H
 
 #include "node/hand/volume/volume.h"
-
-#define POOL_SNAPSHOT_PREFIX "essaim-" /* Every tag begins with it. */
 
 struct pool_volume {
 	bool exists;
@@ -50,6 +49,8 @@ struct pool_kind {
 	void (*extend)(const char *source, uint64_t size_bytes);
 	/* NULL removes the tag. */
 	void (*set_tag)(const char *source, const char *tag);
+	/* NULL, or it keeps the host from reading an adopted volume. This is not undone. */
+	void (*hide_contents)(const char *source);
 	void (*rename)(const char *source, const char *new_source);
 	void (*remove)(const char *source);
 
@@ -71,6 +72,8 @@ static inline const struct pool_kind *pool_kind_of(const char *source)
 
 /* ---- pool.c ---- */
 
+/* Whether it has the form of an operation's tag, as the snapshots that essaim takes have. */
+bool pool_is_tag(const char *name);
 /* Fails unless it exists, and has that tag if `tag` is not empty. */
 struct pool_volume pool_require(const char *source, const char *tag);
 void pool_require_deletable(const char *source);

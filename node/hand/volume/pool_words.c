@@ -1,6 +1,7 @@
 /*
  * pool_words.c: the words of `essaim-copy pool` (pool.h).
  */
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -191,6 +192,11 @@ static void configure(json_t *pools)
 		fail_with(FILE_USAGE, USAGE);
 	if (!ceph_store_access(pools))
 		fail_errno("write to", CEPH_FOLDER);
+	glob_t links;
+	glob(CEPH_STATE_LINK "*", GLOB_NOSORT, NULL, &links);
+	for (size_t i = 0; i < links.gl_pathc; i++)
+		dprintf(STDOUT_FILENO, "%s\n", links.gl_pathv[i] + strlen(CEPH_STATE_LINK));
+	globfree(&links);
 	if (access(helper_path("essaim-virt"), X_OK) == 0)
 		child_exec(WORDS(helper_path("essaim-virt"), "ceph-secrets", "all"),
 		           CHILD_FILES(-1, STDOUT_FILENO, STDERR_FILENO));

@@ -95,6 +95,14 @@ static struct space space(const char *place)
 	return size == 0 ? UNLIMITED_SPACE : (struct space){left, disks_headroom(size)};
 }
 
+/* Ceph checks the right before it looks for the object, which does not exist. */
+static bool may_not_write(const char *place)
+{
+	const struct ceph_command command = {
+	    place, CEPH_WORDS("rados", "--pool", CEPH_SPEC(place), "rm", "essaim.absent")};
+	return ceph_run(&command, NULL) == EACCES;
+}
+
 static int probe(const char *place)
 {
 	json_t *names = NULL;
@@ -110,6 +118,11 @@ static int probe(const char *place)
 		                             : FILE_FAILED,
 		          "%s", ceph_reason());
 	measure(place, &size, &left);
+	if ((size == 0 || left > 0) && may_not_write(place)) {
+		json_decref(names);
+		puts("mounted no");
+		return FILE_DONE;
+	}
 	printf("mounted yes\nsize %llu\nfree %llu\nwritable yes\n", (unsigned long long)size,
 	       (unsigned long long)left);
 	for (size_t i = 0; i < json_array_size(names); i++) {
@@ -200,8 +213,7 @@ static json_t *snapshots_of(const char *source)
 
 static bool is_ours(const json_t *snapshot)
 {
-	return strncmp(text_at(snapshot, "name"), POOL_SNAPSHOT_PREFIX,
-	               strlen(POOL_SNAPSHOT_PREFIX)) == 0;
+	return pool_is_tag(text_at(snapshot, "name"));
 }
 
 static bool has_other_snapshots(const char *source)

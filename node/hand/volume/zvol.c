@@ -7,13 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
 #include "node/hand/common/child.h"
+#include "node/hand/common/zvol_link.h"
 #include "node/hand/volume/pool.h"
 #include "proto/records/inventory.h"
 
@@ -21,15 +21,15 @@
 #define ZPOOL "/sbin/zpool"
 #define TAG_PROPERTY "essaim:tag"
 #define BLOCK_SIZE "16384"
-#define NAME_SIZE 256
-#define BLKZNAME _IOR(0x12, 125, char[NAME_SIZE]) /* the name of the zvol behind a device */
 #define WORD_SIZE (DISK_KEPT_PATH_SIZE + VOLUME_TAG_MAX + 2)
 #define ROUNDING ((uint64_t)128 << 10) /* the largest block size of an adopted zvol */
 #define POLL_US 50000
 #define BUSY_POLLS 100 /* udev opens a zvol briefly after each change. */
-#define LINK_POLLS 600
+#define LINK_S 30
 
 #define DATASET(source) ((source) + sizeof ZVOL_PREFIX - 1)
+/* An inherited value does not count. */
+#define TAG_QUERY(name) WORDS(ZFS, "get", "-H", "-s", "local", "-o", "value", TAG_PROPERTY, name)
 
 /* ---- commands ---- */
 
@@ -103,7 +103,7 @@ static void print_volumes(const char *place)
 /* `zfs` may hang on a suspended pool, so `zpool` is asked first. */
 static int probe(const char *place)
 {
-	char pool[NAME_SIZE];
+	char pool[ZVOL_NAME_SIZE];
 	say(pool, sizeof pool, "%.*s", (int)strcspn(DATASET(place), "/"), DATASET(place));
 	if (access(ZPOOL, X_OK) != 0) {
 		puts("mounted no\nhealth " DIR_NO_TOOL);
@@ -135,13 +135,12 @@ static int probe(const char *place)
 static struct pool_volume look(const char *source)
 {
 	char parent[DISK_KEPT_PATH_SIZE];
-	if (attempt(
-		WORDS(ZFS, "list", "-Hp", "-o", "volsize,guid," TAG_PROPERTY, DATASET(source)))) {
+	if (attempt(WORDS(ZFS, "list", "-Hp", "-o", "volsize,guid", DATASET(source)))) {
 		char *text = output;
 		struct pool_volume volume = {.exists = true, .size_bytes = next_number(&text)};
 		volume.id = next_number(&text) >> 1;
-		const char *tag = next_field(&text);
-		say(volume.tag, sizeof volume.tag, "%s", strcmp(tag, "-") != 0 ? tag : "");
+		text = run(TAG_QUERY(DATASET(source)));
+		say(volume.tag, sizeof volume.tag, "%s", next_field(&text));
 		return volume;
 	}
 	folder_of(source, parent);
@@ -157,33 +156,16 @@ static uint64_t data_bytes(const char *source)
 	return next_number(&text);
 }
 
-static bool name_of_device(const char *device, char out[NAME_SIZE])
-{
-	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	bool named = fd >= 0 && ioctl(fd, BLKZNAME, out) == 0;
-	if (fd >= 0)
-		close(fd);
-	return named;
-}
-
 bool zvol_has_tag(const char *device)
 {
-	char name[NAME_SIZE] = "";
-	return name_of_device(device, name) &&
-	       attempt(WORDS(ZFS, "get", "-H", "-s", "local", "-o", "value", TAG_PROPERTY, name)) &&
-	       output[0] != '\0';
+	char name[ZVOL_NAME_SIZE] = "";
+	return zvol_name_of(device, name) && attempt(TAG_QUERY(name)) && output[0] != '\0';
 }
 
-/* udev changes the links later, so for a moment one can lead to another volume. */
 static void await(const char *source)
 {
-	char name[NAME_SIZE] = "";
-	for (int polls = 0; !name_of_device(source, name) || strcmp(name, DATASET(source)) != 0;
-	     polls++) {
-		if (polls == LINK_POLLS)
-			fail("%s has not appeared: udevadm trigger, or check its volmode", source);
-		usleep(POLL_US);
-	}
+	if (!zvol_link_await(source, LINK_S))
+		fail("%s has not appeared: udevadm trigger, or check its volmode", source);
 }
 
 static void require_unused(const char *source)
@@ -204,7 +186,7 @@ static char *snapshots_of(const char *source)
 
 static bool is_ours(const char *snapshot)
 {
-	return strstr(snapshot, "@" POOL_SNAPSHOT_PREFIX) != NULL;
+	return strchr(snapshot, '@') != NULL && pool_is_tag(strchr(snapshot, '@') + 1);
 }
 
 static bool has_other_snapshots(const char *source)
@@ -233,7 +215,11 @@ static void set_tag(const char *source, const char *tag)
 		return;
 	}
 	run(WORDS(ZFS, "set", tag_word(tag, word), DATASET(source)));
-	/* A change of the mode replaces the device. */
+}
+
+/* A change of the mode replaces the device. */
+static void hide_contents(const char *source)
+{
 	if (strcmp(run(WORDS(ZFS, "list", "-H", "-o", "volmode", DATASET(source))), "dev\n") != 0)
 		run(WORDS(ZFS, "set", "volmode=dev", DATASET(source)));
 }
@@ -326,6 +312,7 @@ const struct pool_kind zvol_kind = {
     .create = create,
     .extend = extend,
     .set_tag = set_tag,
+    .hide_contents = hide_contents,
     .rename = rename_volume,
     .remove = remove_volume,
     .take_snapshot = take_snapshot,

@@ -273,6 +273,25 @@ static int open_pool(struct mirror *m, const char *pool)
 	           : virt_fail(VIRT_USAGE, "'%.40s' is not a pool", pool);
 }
 
+static const char *link_of(const struct mirror *m, char out[PATH_MAX])
+{
+	say(out, PATH_MAX, CEPH_STATE_LINK "%s", m->uuid);
+	return out;
+}
+
+/* Without a key, the storage has been removed. */
+static int detach_from_pool(const struct mirror *m, bool erases)
+{
+	char link[PATH_MAX], pool[PATH_MAX] = "";
+	unlink(m->note_path);
+	bool known =
+	    readlink(link_of(m, link), pool, sizeof pool - 1) > 0 && ceph_access_of(pool) != NULL;
+	int code = known && erases ? pool_result(state_pool_remove(pool, m->uuid)) : VIRT_DONE;
+	if (code == VIRT_DONE)
+		unlink(link);
+	return code;
+}
+
 /* A restored ledger has lower versions than the pool has seen. */
 static int attach_to_pool(struct mirror *m, char **words)
 {
@@ -283,6 +302,10 @@ static int attach_to_pool(struct mirror *m, char **words)
 	if (strcmp(words[2], "running") == 0 && m->newest > generation)
 		generation = m->newest;
 	json_object_set_new(m->note, "generation", json_integer((json_int_t)generation));
+	char link[PATH_MAX];
+	unlink(link_of(m, link));
+	if (symlink(pool_of(m), link) != 0)
+		return virt_fail(VIRT_FAILED, "cannot write %s: %s", link, strerror(errno));
 	code = save_with_note(m);
 	if (code == VIRT_DONE && m->newest != 0 && m->newest < generation)
 		state_pool_prune(pool_of(m), m->uuid, generation);
@@ -291,6 +314,7 @@ static int attach_to_pool(struct mirror *m, char **words)
 
 static int load_from_pool(struct mirror *m, const char *pool)
 {
+	unlink(m->note_path);
 	int code = open_pool(m, pool);
 	if (code != VIRT_DONE)
 		return code;
@@ -404,12 +428,10 @@ int state_mirror_in_pool(enum state_change change, char **words)
 	int code = mirror_lock(words[0], POOL_SUFFIX, &m);
 	if (code == VIRT_DONE && change == STATE_ATTACH)
 		code = attach_to_pool(&m, words + 1);
-	if (code == VIRT_DONE && change == STATE_ERASE && pool_of(&m) != NULL)
-		code = pool_result(state_pool_remove(pool_of(&m), m.uuid));
-	if (code == VIRT_DONE && change != STATE_ATTACH)
-		unlink(m.note_path);
-	if (code == VIRT_DONE && change == STATE_LOAD)
+	else if (code == VIRT_DONE && change == STATE_LOAD)
 		code = load_from_pool(&m, words[1]);
+	else if (code == VIRT_DONE)
+		code = detach_from_pool(&m, change == STATE_ERASE);
 	json_decref(m.note);
 	json_decref(m.record);
 	return code;

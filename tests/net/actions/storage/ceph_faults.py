@@ -62,6 +62,9 @@ def keys(clusters: list[Any]) -> None:
     s.becomes("fine")
     create(s, "web")
 
+    s.fails("storage", "set", "pool", "--nodes", "n2", says="would lose its key")
+    s.ceph.run("ceph", "auth", "caps", f"client.{USER}", "mon", "profile rbd", "osd", "profile rbd-read-only")
+    s.becomes("missing", "its writes")
     s.ceph.run("ceph", "auth", "rm", f"client.{USER}")
     key = client(s, USER, "profile rbd", f"profile rbd pool={POOL}")
     s.becomes("missing", "rejects the key")
@@ -178,6 +181,8 @@ def fail_over(clusters: list[Any]) -> None:
     time.sleep(2)
     expect(len(copies(s)) == 1, "the former host leaves the copy alone")
     s.do_on(3, "vm", "stop", "uefi")
-    wait_for(lambda: s.c.essaim(3, "vm", "delete", "uefi", "--confirm", "uefi", check=False).returncode == 0,
+    wait_for(lambda: s.c.essaim(3, "vm", "delete", "uefi", "--confirm", "uefi", "--detach", check=False).returncode == 0,
              "it is deleted once all hosts answer", 60, 2)
-    wait_for(lambda: not copies(s), "the copy goes with the machine", 60, 1)
+    s.c[2].crash()
+    s.c[2].start()
+    wait_for(lambda: not copies(s), "the copy goes with the machine, also after a restart", 120, 1)

@@ -46,16 +46,9 @@ def volumes(clusters: list[Any]) -> None:
     expect(s.ceph.read("second") == IMAGE + bytes(4 * MIB), "it has the data and its new size")
     s.do("volume", "snapshot", "pool/second", "frozen")
     s.scribble("second")
-    with subprocess.Popen(s.qemu_io("second", "sleep 600000")) as client:
-        try:
-            wait_for(lambda: s.ceph.ask("rbd", "status", f"{POOL}/second")["watchers"], "it is open", 30, 0.3)
-            s.fails("volume", "remove", "pool/second", says="is in use")
-        finally:
-            client.kill()
-    s.ceph.run("ceph", "osd", "blocklist", "add", s.ceph.ask("rbd", "status", f"{POOL}/second")["watchers"][0]["address"])
-    s.ceph.run("rbd", "snap", "create", f"{POOL}/second@nightly")
+    s.ceph.run("rbd", "snap", "create", f"{POOL}/second@essaim-nightly")
     s.fails("volume", "remove", "pool/second", says="snapshots that essaim did not take")
-    s.ceph.run("rbd", "snap", "rm", f"{POOL}/second@nightly")
+    s.ceph.run("rbd", "snap", "rm", f"{POOL}/second@essaim-nightly")
     s.do("volume", "remove", "pool/second")
     s.do("volume", "copy", "pool/frozen", "local/back", "--node", "n1")
     expect(s.file(1, f"{FOLDER}/back.raw").read_bytes() == IMAGE + bytes(4 * MIB), "a snapshot outlives its origin")
@@ -71,6 +64,26 @@ def volumes(clusters: list[Any]) -> None:
     for words in (("remove",), ("extend", "1G"), ("rename", "other"), ("snapshot", "other")):
         s.fails("volume", words[0], "pool/ours", *words[1:], says="is not the recorded volume")
     expect(s.ceph.images() == ["ours"] and s.ceph.read("ours") == IMAGE, "the stranger's image is unchanged")
+
+
+@case("ceph: another client of an image blocks a start and a removal, and a dead one is waited for", lasts=100)
+def other_clients(clusters: list[Any]) -> None:
+    s = CephSite(clusters)
+    create(s, "web")
+    s.do("volume", "create", "pool/data", "4M")
+    clients = [subprocess.Popen(s.qemu_io(image, "sleep 600000")) for image in ("web", "data")]
+    try:
+        wait_for(lambda: all(s.ceph.ask("rbd", "status", f"{POOL}/{image}")["watchers"] for image in ("web", "data")),
+                 "both are open", 30, 0.3)
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            list(threads.map(lambda words: s.fails(*words.split(), says="is in use"),
+                             ("vm start web", "volume remove pool/data")))
+    finally:
+        for client in clients:
+            client.kill()
+    s.do("vm", "start", "web")
+    s.counts_in("web")
+    s.do("volume", "remove", "pool/data")
 
 
 @case("ceph: a running machine moves onto the pool, between hosts and off it, and its disks grow", lasts=70)

@@ -1,0 +1,17 @@
+/*
+ * zvol_link.h: udev changes the links in /dev/zvol later than ZFS renames its volumes, so for a
+ * while a link can be missing or lead to another volume.
+ */
+#ifndef ESSAIM_HAND_COMMON_ZVOL_LINK_H
+#define ESSAIM_HAND_COMMON_ZVOL_LINK_H
+
+#include <stdbool.h>
+
+#define ZVOL_NAME_SIZE 256
+
+/* The dataset behind a device. False: it is not a zvol. */
+bool zvol_name_of(const char *device, char out[ZVOL_NAME_SIZE]);
+/* Waits at most that long until the link leads to the zvol that it names, or to its partition. */
+bool zvol_link_await(const char *link, int seconds);
+
+#endif
