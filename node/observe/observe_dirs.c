@@ -23,7 +23,7 @@
 #define LOCAL_SLOTS 4  /* questions at a time, or file systems that hang */
 #define SLOTS (2 * LOCAL_SLOTS)
 #define NETWORK_LIMIT (45 * SECOND) /* Its client gives up sooner. */
-#define NETWORK_EVERY 10 /* s; each look starts two clients */
+#define NETWORK_EVERY 10 /* s; each look starts a client */
 #define STARVED_MAX 60 /* s without a slot: then what was seen is old */
 
 struct dirs_entry {

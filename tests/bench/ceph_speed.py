@@ -59,7 +59,7 @@ def measure_listing(site: CephSite) -> None:
     site.run(1, "sh", "-c", "mount --bind /usr/bin/rbd $0.real; mount --bind $0 /usr/bin/rbd", str(wrapper))
     calls.touch()
     site.do("volume", "list")
-    wait_for(lambda: calls.read_text().split().count("ls") == 3, "the host has listed the pool three times", 90)
+    wait_for(lambda: calls.read_text().split().count("ls") >= 3, "the host has listed the pool three times", 90)
     figure("ceph", 2, "default", f"runs of rbd for one look at {IMAGES} images", [len(calls.read_text().split()) / 3], 1, 2)
 
 

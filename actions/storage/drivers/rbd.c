@@ -83,7 +83,7 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	const struct dir_seen *pool = evidence->dir;
 	if (pool != NULL && pool->state == INVENTORY_STUCK)
 		SEEN_AS(out, STORAGE_STALE, "Ceph does not answer: ceph status");
-	else if (!probe_see(pool, "Ceph pool", out))
+	else if (!probe_see(pool, "Ceph pool", out) || pool == NULL)
 		return;
 	else if (strcmp(pool->health, DIR_NO_TOOL) == 0)
 		SEEN_AS(out, STORAGE_MISSING,

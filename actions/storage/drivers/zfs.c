@@ -14,7 +14,7 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	if (pool != NULL && strcmp(pool->health, DIR_NO_TOOL) == 0)
 		SEEN_AS(out, STORAGE_MISSING,
 		        "no zpool command for '%.50s': apt install zfsutils-linux", pool->path);
-	else if (found && !pool->mounted)
+	else if (found && pool != NULL && !pool->mounted)
 		SEEN_AS(out, STORAGE_MISSING, "the ZFS pool '%.*s' is %s",
 		        (int)strcspn(pool->path, "/"), pool->path, pool->health);
 }

@@ -93,7 +93,8 @@ static void put_attribute(struct rewriter *r, const char *name, const char *valu
 
 static bool is_on_network(const struct rewriter *r)
 {
-	return !r->container && r->change->path != NULL && source_is_ceph(r->change->path);
+	return !r->container && r->change != NULL && r->change->path != NULL &&
+	       source_is_ceph(r->change->path);
 }
 
 /* Returns the names of the old attributes that they replace. */

@@ -68,11 +68,14 @@
 			"resource, which essaim builds from a logical volume on each node.\n"
 			"\n"
 			"A storage of type rbd is a pool of an existing Ceph cluster. One host checks the\n"
-			"key's rights. Its hosts need the packages ceph-common and qemu-block-extra.",
+			"key's rights. Its hosts need the packages ceph-common and qemu-block-extra:\n"
+			"\n"
+			"  essaim storage add pool --type rbd --monitors m1,m2,m3 --pool vms \\\n"
+			"      --user essaim --key-file essaim.key",
 		.examples = {{"essaim storage add fast --type lvm --vg vg0", "each node's own vg0"},
 			     {"essaim storage add vms --type nfs --path /srv/vms --source nas:/vms", NULL},
 			     {"essaim storage add mirror --type drbd --nodes a,b --on fast", NULL},
-			     {"essaim storage add pool --type rbd --monitors m1,m2,m3 --pool vms --user essaim --key-file key", NULL}},
+			     {"essaim storage add r0 --type drbd-lvm --resource r0 --vg vg_r0 --nodes a,b", NULL}},
 		TAKES_CEPH_KEY,
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/storages", NULL}, .result = "Outcome",

@@ -5,17 +5,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
 #include "node/hand/ceph/client.h"
+#include "node/hand/restic/launcher.h"
 #include "node/hand/volume/pool.h"
 #include "proto/records/inventory.h"
 #include "proto/text/text.h"
 
 #define TAG_KEY "essaim.tag"
 #define SPEC_SIZE (DISK_KEPT_PATH_SIZE + VOLUME_TAG_MAX + 2)
+#define EXAMINE_EVERY_S 45
 #define DEPTH_MAX 8 /* Each ancestor slows reads down, and the kernel refuses more than 16. */
 /* No host has this address, and the entry expires after a second. */
 #define UNUSED_ADDRESS "0.0.0.1:0/1"
@@ -103,6 +107,30 @@ static bool may_not_write(const char *place)
 	return ceph_run(&command, NULL) == EACCES;
 }
 
+/* `ceph` takes much longer to start than `rbd`, so a good result is kept. False: it may not write.
+ */
+static bool examine(const char *place, uint64_t *out_size, uint64_t *out_free)
+{
+	char path[SPEC_SIZE];
+	struct stat file;
+	say(path, sizeof path, RESTIC_FOLDER "/space-%s", CEPH_SPEC(place));
+	bool recent = stat(path, &file) == 0 && labs(time(NULL) - file.st_mtime) < EXAMINE_EVERY_S;
+	json_t *kept = recent ? json_load_file(path, 0, NULL) : NULL;
+	*out_size = number_at(kept, "size");
+	*out_free = number_at(kept, "free");
+	json_decref(kept);
+	if (*out_free > 0)
+		return true;
+	measure(place, out_size, out_free);
+	if ((*out_size == 0 || *out_free > 0) && may_not_write(place))
+		return false;
+	kept =
+	    json_pack("{s:I, s:I}", "size", (json_int_t)*out_size, "free", (json_int_t)*out_free);
+	json_dump_file(kept, path, 0);
+	json_decref(kept);
+	return true;
+}
+
 static int probe(const char *place)
 {
 	json_t *names = NULL;
@@ -117,8 +145,7 @@ static int probe(const char *place)
 		          : error == ENXIO   ? FILE_MISSING
 		                             : FILE_FAILED,
 		          "%s", ceph_reason());
-	measure(place, &size, &left);
-	if ((size == 0 || left > 0) && may_not_write(place)) {
+	if (!examine(place, &size, &left)) {
 		json_decref(names);
 		puts("mounted no");
 		return FILE_DONE;

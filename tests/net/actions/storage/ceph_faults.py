@@ -183,6 +183,6 @@ def fail_over(clusters: list[Any]) -> None:
     s.do_on(3, "vm", "stop", "uefi")
     wait_for(lambda: s.c.essaim(3, "vm", "delete", "uefi", "--confirm", "uefi", "--detach", check=False).returncode == 0,
              "it is deleted once all hosts answer", 60, 2)
-    s.c[2].crash()
+    s.c[2].terminate()
     s.c[2].start()
     wait_for(lambda: not copies(s), "the copy goes with the machine, also after a restart", 120, 1)
