@@ -28,8 +28,8 @@ def seconds(work: Callable[[], object]) -> float:
 
 def by_hand(site: CephSite, source: Path) -> None:
     target = f"rbd:{POOL}/by-hand:conf={site.ceph.configuration}"
-    for words in (("convert", "-t", "writeback", "-f", "raw", "-O", "raw"), ("compare", "-q", "-f", "raw", "-F", "raw")):
-        lab.run("ip", "netns", "exec", "n1", "qemu-img", *words, str(source), target)
+    for words in ("convert -t writeback -f raw -O raw", "compare -q -f raw -F raw"):
+        lab.run("ip", "netns", "exec", "n1", "qemu-img", *words.split(), str(source), target)
 
 
 def measure_copies(site: CephSite) -> None:
@@ -60,7 +60,8 @@ def measure_listing(site: CephSite) -> None:
     calls.touch()
     site.do("volume", "list")
     wait_for(lambda: calls.read_text().split().count("ls") >= 3, "the host has listed the pool three times", 90)
-    figure("ceph", 2, "default", f"runs of rbd for one look at {IMAGES} images", [len(calls.read_text().split()) / 3], 1, 2)
+    runs = calls.read_text().split()
+    figure("ceph", 2, "default", f"runs of rbd for one look at {IMAGES} images", [len(runs) / runs.count("ls")], 1, 2)
 
 
 def ceph() -> None:

@@ -44,4 +44,5 @@ def start_ceph(site: Any, hosts: str) -> Ceph:
 
 
 def ceph_options(hosts: str) -> str:
-    return f"--type rbd --monitors {CEPH_ADDRESS} --pool {POOL} --user {USER} --key-file /root/key --nodes {','.join(hosts)}"
+    return (f"--type rbd --monitors {CEPH_ADDRESS} --pool {POOL} --user {USER} --key-file /root/key "
+            f"--nodes {','.join(hosts)}")

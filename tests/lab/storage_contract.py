@@ -24,8 +24,8 @@ PATHS = {"r0": "/dev/r0/{}", "tank": f"/dev/zvol/{DATASET}/{{}}", "pool": f"{POO
 # All together would exceed the time limit of a scenario.
 PARTS = {"replicated": ("r0", "mirror"), "logical": ("wide", "fast"), "folders": ("nas", "vms"), "zfs": ("tank",),
          "ceph": ("pool",)}
-TYPES = {"r0": "drbd-lvm", "mirror": "drbd", "wide": "lvm-thin", "fast": "lvm", "nas": "nfs", "vms": "dir", "tank": "zfs",
-         "pool": "rbd"}
+TYPES = {"r0": "drbd-lvm", "mirror": "drbd", "wide": "lvm-thin", "fast": "lvm", "nas": "nfs", "vms": "dir",
+         "tank": "zfs", "pool": "rbd"}
 BOOT_BYTES = 1024  # The guest writes only here.
 URL = "http://10.9.0.1:8080/image"
 

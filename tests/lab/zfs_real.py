@@ -27,7 +27,8 @@ class ZfsSite(BackupSite):
         return str(self.sh("b", f"zfs list -Hr -t all -o name {DATASET}")).split()[1:]
 
     def has_image(self, volume: str) -> bool:
-        return bool(self.b.try_(f"dd if={ZVOLS}/{volume} bs=4M count=1 iflag=direct | cmp -i 1024 - /root/image")[0] == 0)
+        status, _ = self.b.try_(f"dd if={ZVOLS}/{volume} bs=4M count=1 iflag=direct | cmp -i 1024 - /root/image")
+        return bool(status == 0)
 
     def scribble(self, volume: str) -> None:
         self.sh("b", f"dd if=/dev/urandom of={ZVOLS}/{volume} bs=1M seek=3 count=1 conv=fsync")

@@ -34,7 +34,8 @@ class Pool:
     def opened(self, name: str, writable: bool = False) -> Iterator[ctypes.c_void_p]:
         """It is false if there is no such image."""
         image = ctypes.c_void_p()
-        (self.rbd.rbd_open if writable else self.rbd.rbd_open_read_only)(self.pool, name.encode(), ctypes.byref(image), None)
+        function = self.rbd.rbd_open if writable else self.rbd.rbd_open_read_only
+        function(self.pool, name.encode(), ctypes.byref(image), None)
         try:
             yield image
         finally:
@@ -79,8 +80,9 @@ class CephWalkSite(FolderSite):
         self.ceph = ceph.Ceph(Path(self.c.folder, "ceph"), lab.ROUTER, 4096)
         self.pool = Pool(self.ceph.configuration)
         Path(COMMON, "key").write_text(self.ceph.key)
-        self.c.essaim(1, "storage", "add", name, "--type", "rbd", "--monitors", lab.ROUTER, "--pool", ceph.POOL, "--user",
-                      ceph.USER, "--key-file", f"{COMMON}/key", "--nodes", ",".join(self.hosts), as_json=False)
+        self.c.essaim(1, "storage", "add", name, "--type", "rbd", "--monitors", lab.ROUTER, "--pool", ceph.POOL,
+                      "--user", ceph.USER, "--key-file", f"{COMMON}/key", "--nodes", ",".join(self.hosts),
+                      as_json=False)
 
     def run(self, node: str, *words: str) -> bool:
         if words[0] == "rm" and words[1].startswith(PREFIX):
@@ -103,7 +105,9 @@ class CephWalkSite(FolderSite):
             for name in self.pool.names()]
 
     def identity(self, node: str, path: str) -> str:
-        return self.pool.identity(path.removeprefix(PREFIX)) if path.startswith(PREFIX) else super().identity(node, path)
+        if path.startswith(PREFIX):
+            return self.pool.identity(path.removeprefix(PREFIX))
+        return super().identity(node, path)
 
     def second_path(self, path: str, kind: str) -> str:
         return path if path.startswith(PREFIX) else super().second_path(path, kind)

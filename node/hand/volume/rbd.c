@@ -188,15 +188,15 @@ void rbd_verify(const char *place)
 /* `rbd image-meta` would count as a client of the image, and hangs in a full pool. */
 static void read_tag(const char *source, const char *id, char out[VOLUME_TAG_MAX + 1])
 {
+	static const char entry[] = "metadata_" TAG_KEY;
 	char header[SPEC_SIZE];
 	struct ceph_image image;
 	int fd = -1;
 	say(header, sizeof header, "rbd_header.%s", id);
 	if (id[0] == '\0' || !ceph_image_parse(source, &image))
 		return;
-	const struct ceph_command command = {source,
-	                                     CEPH_WORDS("rados", "--pool", image.pool, "getomapval",
-	                                                header, "metadata_" TAG_KEY, "-")};
+	const struct ceph_command command = {
+	    source, CEPH_WORDS("rados", "--pool", image.pool, "getomapval", header, entry, "-")};
 	int error = ceph_run_for_output(&command, &fd);
 	if (error == ENOENT)
 		return;

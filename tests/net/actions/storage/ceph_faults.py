@@ -1,5 +1,6 @@
 """A real Ceph that rejects the key, hangs or is full, and a fail-over of machines on it."""
 import os
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -75,8 +76,8 @@ def keys(clusters: list[Any]) -> None:
     s.do("vm", "start", "web")
     s.counts_in("web")
     expect(values(s.live_xml("web"), "devices/disk/source/host", "port") == ["3300"], "it uses the new monitors")
-    commands = [path.read_bytes() for path in Path("/proc").glob("[0-9]*/cmdline") if os.access(path, os.R_OK)]
-    expect(not any(key.encode() in command for command in commands), "no process has the key as an argument")
+    commands = subprocess.run("cat /proc/[0-9]*/cmdline", shell=True, capture_output=True).stdout
+    expect(b"qemu-system" in commands and key.encode() not in commands, "no process has the key as an argument")
     for one in (key, s.ceph.key):
         expect_hidden(s, one)
 
@@ -137,6 +138,12 @@ def copies(s: CephSite) -> list[str]:
     return [name for name in s.ceph.run("rados", "-p", POOL, "ls").decode().split() if name.startswith("essaim.")]
 
 
+def newest_state(s: CephSite) -> bytes:
+    name, = copies(s)
+    keys = s.ceph.run("rados", "-p", POOL, "listomapkeys", name).decode().split()
+    return s.ceph.run("rados", "-p", POOL, "getomapval", name, keys[-1], "-")
+
+
 @case("ceph: after a host is cut off, no acknowledged sector is lost, and UEFI and TPM state follow", lasts=150)
 def fail_over(clusters: list[Any]) -> None:
     s = CephSite(clusters)
@@ -153,9 +160,7 @@ def fail_over(clusters: list[Any]) -> None:
         file.seek(-4, os.SEEK_END)
         file.write(b"mark")
     s.file(1, f"{tpm}/mark").write_text("mark")
-    wait_for(lambda: b"/tpm2/mark" in s.ceph.run(
-        "rados", "-p", POOL, "getomapval", copies(s)[0],
-        s.ceph.run("rados", "-p", POOL, "listomapkeys", copies(s)[0]).split()[-1].decode(), "-"), "and of a change", 60, 1)
+    wait_for(lambda: b"/tpm2/mark" in newest_state(s), "and of a change", 60, 1)
     s.do("vm", "resume", "uefi")
     wait_for(lambda: len(acknowledged(s, 1)) > 5, "the guest writes", 60, 0.5)
 
@@ -181,7 +186,7 @@ def fail_over(clusters: list[Any]) -> None:
     time.sleep(2)
     expect(len(copies(s)) == 1, "the former host leaves the copy alone")
     s.do_on(3, "vm", "stop", "uefi")
-    wait_for(lambda: s.c.essaim(3, "vm", "delete", "uefi", "--confirm", "uefi", "--detach", check=False).returncode == 0,
+    wait_for(lambda: s.c.essaim(3, *"vm delete uefi --confirm uefi --detach".split(), check=False).returncode == 0,
              "it is deleted once all hosts answer", 60, 2)
     s.c[2].terminate()
     s.c[2].start()
