@@ -7,8 +7,7 @@
 
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_steps.h"
-#include "actions/vm/definition/vm_needs_xml.h"
-#include "actions/vm/vm_rows.h"
+#include "proto/records/vm.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -26,28 +25,44 @@ int storage_take_access(const struct arguments *arguments, struct bytes key,
 	return -EINVAL;
 }
 
+/* A definition has the source of a container, and that of a machine without its prefix. */
+static bool may_name_volume(struct bytes definition, const struct storage_row *row)
+{
+	char texts[3][DISK_PATH_SIZE];
+	storage_place(row, texts[0]);
+	say(texts[1], sizeof texts[1], "name='%s/", row->pool);
+	say(texts[2], sizeof texts[2], "name=\"%s/", row->pool);
+	say(texts[0] + strlen(texts[0]), sizeof texts[0] - strlen(texts[0]), "/");
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		for (size_t at = 0, size = strlen(texts[i]); at + size <= definition.size; at++) {
+			if (memcmp(definition.data + at, texts[i], size) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
 int storage_check_clients(const struct engine_view *view, const struct storage_row *row,
                           struct step_why *why)
 {
-	static struct vm_kept kept; /* too large for the stack */
+	static _Alignas(16) uint8_t memory[VM_ROW_ARENA]; /* Both are too large for the stack. */
+	static struct vm_row guest;
 	struct engine_member host;
-	struct vm_needs needs;
-	struct vm_need need;
+	struct registry_row stored;
 	for (uint32_t cursor = 0;
-	     storage_has(row, CAPABILITY_NETWORK) && vm_next(view, &cursor, &kept);) {
-		if (storage_on(row, kept.row.node) ||
-		    !view_member_by_id(view, kept.row.node, &host))
+	     storage_has(row, CAPABILITY_NETWORK) &&
+	     view->next_row(view->context, REGISTRY_MACHINE, &cursor, &stored);) {
+		struct arena arena = {memory, sizeof memory, 0};
+		if (!vm_row_decode(stored.bytes, &arena, &guest) ||
+		    !may_name_volume(guest.definition, row))
 			continue;
-		vm_needs_written(kept.row.definition, &needs);
-		for (uint32_t at = 0; vm_needs_next(&needs, &at, &need);) {
-			if (need.kind != NEED_DISK || !storage_driver(row)->holds(row, need.source))
-				continue;
-			verdict_why(
-			    why, STEP_FAILED,
-			    "'%s' uses it on '%s', which would lose its key: essaim vm migrate %s",
-			    kept.row.name, host.name, SHELL_WORD(kept.row.name));
-			return -EBUSY;
-		}
+		node_id node = view_known_as(view, guest.node);
+		if (storage_on(row, node) || !view_member_by_id(view, node, &host))
+			continue;
+		verdict_why(why, STEP_FAILED,
+		            "'%s' uses it on '%s', which would lose its key: essaim vm migrate %s",
+		            guest.name, host.name, SHELL_WORD(guest.name));
+		return -EBUSY;
 	}
 	return 0;
 }
