@@ -177,6 +177,10 @@ struct xpath_value usb_fast_bus(xmlDocPtr document)
 static void add_fast_usb(xmlDocPtr document)
 {
 	unsigned index = 0;
+	xmlNodePtr off = node_next(devices_of(document), "controller", NULL);
+	while (off != NULL && !(node_is(off, "type", "usb") && node_is(off, "model", "none")))
+		off = node_next(devices_of(document), "controller", off);
+	node_remove(off);
 	if (!xpath(document, "//controller[@type='usb']").found)
 		NODE(devices_of(document), "controller", "type", "usb", "index", "0");
 	while (xpath(document, "//controller[@type='usb'][@index=%u]", index).found)

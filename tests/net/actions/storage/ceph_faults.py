@@ -90,7 +90,8 @@ def keys(clusters: list[Any]) -> None:
                  f"n{node} has forgotten the key", 30, 0.5)
 
 
-@case("ceph: a pool that hangs or is full is a finding and a clear error, and delays nothing else", lasts=110)
+@case("ceph: a pool that hangs or is full is a finding and a clear error, and delays nothing else", lasts=110,
+      alone=True)
 def hangs_or_is_full(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     create(s, "web")
@@ -144,7 +145,8 @@ def newest_state(s: CephSite) -> bytes:
     return s.ceph.run("rados", "-p", POOL, "getomapval", name, keys[-1], "-")
 
 
-@case("ceph: after a host is cut off, no acknowledged sector is lost, and UEFI and TPM state follow", lasts=150)
+@case("ceph: after a host is cut off, no acknowledged sector is lost, and UEFI and TPM state follow", lasts=150,
+      alone=True)
 def fail_over(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     s.c.wait_out_quarantine()

@@ -113,7 +113,8 @@ def moves(clusters: list[Any]) -> None:
     expect_image(s, "web")
 
 
-@case("ceph: snapshots, reverts and ten clones at once share blocks, and survive their origin", lasts=90)
+@case("ceph: snapshots, reverts and ten clones at once share blocks, and survive their origin", lasts=90,
+      alone=True)
 def snapshots(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     create(s, "web")
