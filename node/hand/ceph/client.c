@@ -145,7 +145,7 @@ static int explain(const char *source, int errors, int code)
 }
 
 /* Closing the connection interrupts a program that still runs. */
-static int await(const char *source, int launcher, int errors, int timeout_ms)
+static int await(const char *source, int launcher, int output, int errors, int timeout_ms)
 {
 	int code = EINTR;
 	if (poll(&(struct pollfd){.fd = launcher, .events = POLLIN}, 1, timeout_ms) == 0)
@@ -153,7 +153,9 @@ static int await(const char *source, int launcher, int errors, int timeout_ms)
 	else
 		recv(launcher, &code, sizeof code, 0);
 	close(launcher);
-	return code == 0 ? 0 : explain(source, errors, code);
+	/* rados reports a missing key on stdout. */
+	return code == 0 ? 0
+	                 : explain(source, lseek(errors, 0, SEEK_END) > 0 ? errors : output, code);
 }
 
 /* ---- commands ---- */
@@ -169,7 +171,7 @@ int ceph_run_for_output(const struct ceph_command *command, int *out)
 	if (error == 0)
 		error = launch(command, streams, &launcher);
 	if (error == 0)
-		error = await(command->source, launcher, streams[2],
+		error = await(command->source, launcher, streams[1], streams[2],
 		              command->slow ? -1 : COMMAND_TIMEOUT_MS);
 	lseek(streams[1], 0, SEEK_SET);
 	*out = error == 0 ? fcntl(streams[1], F_DUPFD_CLOEXEC, 0) : -1;
@@ -327,7 +329,8 @@ const char *ceph_export_options(const struct ceph_export *export, char out[CEPH_
 
 int ceph_export_close(const char *source, const struct ceph_export *export)
 {
-	int error = await(source, export->launcher, export->errors, COMMAND_TIMEOUT_MS);
+	int error =
+	    await(source, export->launcher, export->errors, export->errors, COMMAND_TIMEOUT_MS);
 	close(export->errors);
 	close(export->slot);
 	return error;
