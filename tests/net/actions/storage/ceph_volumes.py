@@ -20,7 +20,7 @@ IMAGE = bytes(5 * MIB) + contents(MIB) + bytes(2 * MIB)
 
 
 def bootable() -> bytes:
-    return counter.image(5)[:BOOT_BYTES] + IMAGE[BOOT_BYTES:]
+    return counter.image(20)[:BOOT_BYTES] + IMAGE[BOOT_BYTES:]
 
 
 def expect_image(s: CephSite, image: str) -> None:
