@@ -64,6 +64,11 @@ int main(int argc, char **argv)
 	if (argc >= 3 && strcmp(argv[1], "forward") == 0) {
 		if (argc > 3 && read_list(&list))
 			guard = (struct space_guard){.disks = list.disks, .count = list.count};
+		/* Measuring a pool can take long, and QEMU allows 10 seconds for its handshake. */
+		for (uint32_t i = 0; i < guard.count; i++) {
+			if (list.disks[i].to.kind == DISK_POOLED)
+				take_space(0);
+		}
 		forward(argv[2]);
 		return COPY_DONE;
 	}
