@@ -147,6 +147,24 @@ static void firmware_is_given_up_only_when_its_host_is(void **state)
 	}
 }
 
+/* No host can be asked here, and only logical volumes are in its report. */
+static void a_copy_that_is_not_confirmed_does_not_count(void **state)
+{
+	FOR_VARIANTS("logical file pooled")
+	{
+		begin("");
+		keep_snapshot(7, "good", false);
+		assert_true(snapshot_named(view, WEB_UUID, "good", &list));
+		list.count = 1;
+		list.disks[0] = (struct disk_copy){.to.path = "/dev/vg/copy"};
+		list.disks[0].to.kind = is("logical") ? DISK_LVM
+		                        : is("file")  ? DISK_FILE
+		                                      : DISK_POOLED;
+		assert_only_in("logical",
+		               snapshot_is_usable(&(struct plan_context){.view = view}, &list));
+	}
+}
+
 static void disks_on_two_drbd_storages_are_refused(void **state)
 {
 	FOR_VARIANTS("mirror other")
@@ -243,6 +261,7 @@ int main(void)
 	    cmocka_unit_test(a_nearly_full_pool_refuses_what_would_fill_it),
 	    cmocka_unit_test(no_name_is_taken_on_a_storage_without_volumes),
 	    cmocka_unit_test(firmware_is_given_up_only_when_its_host_is),
+	    cmocka_unit_test(a_copy_that_is_not_confirmed_does_not_count),
 	    cmocka_unit_test(disks_on_two_drbd_storages_are_refused),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
