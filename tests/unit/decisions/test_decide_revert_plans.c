@@ -127,6 +127,23 @@ static void a_replaced_drbd_volume_must_still_be_the_same(void **state)
 	}
 }
 
+#define NETWORK_DRIVE                                                                              \
+	"<disk type='network'><source protocol='rbd' name='pool/data'/><target dev='vdb'/></disk>"
+
+static void a_network_disk_returns_only_if_no_other_guest_has_it(void **state)
+{
+	FOR_VARIANTS("free used")
+	{
+		begin("");
+		migrate(B, "/vms/old", DISK("/vms/old") NETWORK_DRIVE, DISK("/vms/new"));
+		struct vm_row *db = machine("db", B);
+		equip(db, is("used") ? NETWORK_DRIVE : DISK("/vms/db"));
+		guest(B, db, VM_OFF);
+		truth[B].needed = is("used") ? "rbd:pool/data" : NULL;
+		assert_only_in("free", reverts(WHOLE));
+	}
+}
+
 static void a_disk_from_another_guests_record_must_be_unused_and_is_locked(void **state)
 {
 	FOR_VARIANTS("fine used")
@@ -710,6 +727,7 @@ int main(void)
 	    cmocka_unit_test(the_hosts_folders_and_devices_do_not_follow_to_another_host),
 	    cmocka_unit_test(the_state_of_another_guest_is_never_chosen),
 	    cmocka_unit_test(a_replaced_drbd_volume_must_still_be_the_same),
+	    cmocka_unit_test(a_network_disk_returns_only_if_no_other_guest_has_it),
 	    cmocka_unit_test(a_disk_from_another_guests_record_must_be_unused_and_is_locked),
 	    cmocka_unit_test(a_later_state_gives_up_its_disk_only_if_the_guest_has_no_copy),
 	    cmocka_unit_test(a_state_changes_its_host_only_if_all_of_it_is_shared),
