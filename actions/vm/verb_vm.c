@@ -14,6 +14,7 @@
 #include "proto/text/value.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/given_volumes.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_set.h"
@@ -31,6 +32,8 @@ static int plan_define(const struct plan_context *context, struct operation_plan
 	int r = vm_place_new(context, &definition, &place, why);
 	if (r == 0)
 		r = vm_settings_check_new(context, &definition, place.node.id, why);
+	if (r == 0)
+		r = given_volumes_plan(context, &place.node, out, why);
 	if (r < 0)
 		return r;
 	say(out->told, sizeof out->told, "define the virtual machine '%s' on %s", definition.vm.name, place.node.name);
@@ -197,6 +200,7 @@ static int preflight_power(const struct plan_context *context, struct step_why *
 static const struct verb_argument define_arguments[] = {
 	{"node", ARGUMENT_NODE, false, "where; else where it is already, or where the command is given"},
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
+	GIVEN_VOLUMES_ARGUMENT,
 	VM_RECORD_ARGUMENTS,
 };
 static const struct verb_argument power_arguments[] = {VM_MANY_ARGUMENTS};

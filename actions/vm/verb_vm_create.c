@@ -20,6 +20,7 @@
 #include "actions/storage/storage_reported.h"
 #include "proto/text/text.h"
 #include "actions/storage/volume_steps.h"
+#include "actions/vm/given_volumes.h"
 
 /* Is the disk that will be made the one that the definition names? */
 static int fits(const struct vm_definition *definition, const struct volume_place *disk, struct step_why *why)
@@ -83,6 +84,8 @@ static int plan_create(const struct plan_context *asked, struct operation_plan *
 		r = fits(&definition, &disk, why);
 	if (r == 0)
 		r = volume_plan(&disk, NULL, size, out, why);
+	if (r == 0)
+		r = given_volumes_plan(context, &place.node, out, why);
 	if (r < 0)
 		return r;
 	if (vm_is_container(&definition.vm.uuid) != (template != NULL)) {
@@ -186,6 +189,7 @@ static const struct verb_argument create_arguments[] = {
 	{"image", ARGUMENT_TEXT, false, "the path of a qcow2 or raw image to write into the disk"},
 	{"template", ARGUMENT_TEXT, false, "for a container: the path of a tar archive to unpack into the disk"},
 	{"sparse", ARGUMENT_FLAG, false, "files: allocate space only when it is written"},
+	GIVEN_VOLUMES_ARGUMENT,
 	VM_RECORD_ARGUMENTS,
 };
 

@@ -12,10 +12,12 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/driver.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -28,6 +30,7 @@ bool volume_lock_disk(const struct volume_place *place, const char *name, struct
 
 struct search {
 	const struct engine_view *view;
+	const struct plan_context *context; /* may be NULL */
 	const struct volume_place *place;
 	char path[1024];
 	instant now_wall;
@@ -90,6 +93,24 @@ static bool was_deleted_since(const struct engine_view *view, const struct engin
 	       state_of_record(view, &record, &state) && vm_report_is_outdated(view, node, &state.guest.row);
 }
 
+/* A report can predate the detach or revert that has just ended. While the host's answer is outstanding, the plan does not count. */
+static bool has_let_go(const struct search *s, const struct engine_member *node, const struct vm_seen *vm)
+{
+	static struct vm_seen fresh; /* too large for the stack */
+	char uuid[VM_UUID_TEXT];
+	const char *const words[] = {"describe", uuid}, *reason;
+	struct bytes answer;
+	struct step_why ignored;
+	if (s->context == NULL || s->context->preflight == NULL || view_level(s->view) < PREFLIGHT_LEVEL ||
+	    !vm_find_by_uuid(s->view, &vm->uuid, &machine) || view_known_as(s->view, machine.row.node) != node->id ||
+	    vm->digest == vm_digest(machine.row.definition) || !vm_host_can_be_asked(s->view, node))
+		return false;
+	vm_uuid_text(&vm->uuid, uuid);
+	int status = preflight_ask_briefly(s->context, (struct host_question){node->id, words, 2}, &answer, &ignored);
+	return status == -EINPROGRESS ||
+	       (status == 0 && driver_read(answer, &fresh) == DRIVER_VM && disk_use_by(&fresh, s->path, &reason) == DISK_UNUSED);
+}
+
 static bool seen(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct search *s = context;
@@ -100,7 +121,7 @@ static bool seen(void *context, const struct engine_member *node, const struct v
 	enum disk_use use = disk_use_by(vm, s->path, &reason);
 	if (use == DISK_UNUSED && (reason = doubt(s->view, node, vm)) != NULL)
 		use = DISK_USE_UNKNOWN;
-	if (use <= s->use || was_deleted_since(s->view, node, vm))
+	if (use <= s->use || was_deleted_since(s->view, node, vm) || (use == DISK_USED && has_let_go(s, node, vm)))
 		return false;
 	vm_done_lately(s->view, vm->name, &vm->uuid, node->name, s->now_wall, last);
 	if (strcmp(last, "undefine") != 0 && strcmp(last, "delete") != 0) /* else that node has not told yet */
@@ -187,7 +208,7 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
                   struct step_why *why)
 {
 	struct search s = {
-	    .view = context->view, .place = place, .now_wall = context->now_wall, .why = why};
+	    .view = context->view, .context = context, .place = place, .now_wall = context->now_wall, .why = why};
 	if (!begin(&s))
 		return 0;
 	vm_walk(s.view, seen, &s);
@@ -211,7 +232,7 @@ int disk_unused(const struct plan_context *context, const char *path, const char
                 struct step_why *why)
 {
 	struct vm_uuid uuid;
-	struct search s = {.view = context->view, .now_wall = context->now_wall, .why = why};
+	struct search s = {.view = context->view, .context = context, .now_wall = context->now_wall, .why = why};
 	s.except = owner != NULL && vm_uuid_parse(owner, &uuid) ? &uuid : NULL;
 	search_path(&s, path, storage, node);
 	return s.use == DISK_UNUSED ? 0 : -EBUSY;

@@ -13,6 +13,7 @@
 #include "actions/storage/volume_plan.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_options.h"
+#include "actions/vm/given_volumes.h"
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
 #include "node/random_bytes.h"
@@ -199,12 +200,16 @@ static bool take_volume(struct client *c, const char *title, const struct machin
 	    (node[0] != '\0' && !arguments_add(&arguments, "node", node)))
 		return USAGE(c, "the name of the volume '%.60s' is too long", title);
 	if (volume_place_of(&context, &place, &why) < 0 ||
-	    kept_volume_refuse(context.view, &place.volume, &why) < 0 ||
-	    volume_unused(&context, &place, &why) < 0) {
+	    given_volume_check(&context, &place, &why) < 0) {
 		client_refuse(c, 1, "essaim volume list", REFUSED(c), "%.170s: %s", title,
 		              why.text);
 		return false;
 	}
+	char given[GIVEN_VOLUMES_SIZE];
+	say(given, sizeof given, "%s", text(json_object_get(out->result, GIVEN_VOLUMES)));
+	given_volume_note(&place.volume, given);
+	if (view_level(context.view) >= GIVEN_VOLUMES_LEVEL)
+		json_object_set_new(out->result, GIVEN_VOLUMES, json_string(given));
 	if (!place.storage.shared)
 		json_object_set_new(out->result, "node", json_string(place.node.name));
 	return take_stored(c, title, false, out->disks);
