@@ -71,6 +71,9 @@ enum program {
 	PROGRAM_COUNT
 };
 
+/* A line of `essaim-virt watch-state`, before the UUID of a machine. */
+#define VM_STATE_UNSAVED "not saved: "
+
 /*
  * PROGRAM_LVM_READ and PROGRAM_LVM_WRITE (node/hand/lvm/) take lvm's own arguments and end as lvm does, or with
  * LVM_NOT_RUN and a message. `activate GROUP/NAME…` maps the volumes anew from the current metadata.

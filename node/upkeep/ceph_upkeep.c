@@ -7,10 +7,12 @@
 #include "actions/programs.h"
 #include "actions/storage/drivers/driver.h"
 #include "actions/storage/storage_rows.h"
+#include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/journal.h"
+#include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
 #include "node/rounds.h"
 #include "node/runner/engine_body.h"
@@ -130,8 +132,32 @@ static bool tend_keys(const struct engine_view *view, node_id self)
 static void on_state(void *context, const struct hand_result *result)
 {
 	struct copied *machine = find(&upkeep.asked.uuid);
-	if (has_succeeded(&upkeep.states, result) && machine != NULL)
+	bool succeeded = has_succeeded(&upkeep.states, result);
+	if (machine != NULL && succeeded)
 		*machine = upkeep.asked_to_leave ? upkeep.machines[--upkeep.count] : upkeep.asked;
+	else if (machine != NULL)
+		machine->version = 0;
+}
+
+void ceph_upkeep_unsaved(const struct vm_uuid *uuid)
+{
+	struct copied *machine = find(uuid);
+	if (machine != NULL)
+		machine->version = 0;
+}
+
+/* It may invalidate the view. */
+static void publish_copied(struct body *body, const struct engine_view *view, node_id self)
+{
+	static uint8_t list[VMS_MAX * VM_UUID_SIZE];
+	struct bytes published = vm_fact_of(view, self, FACT_KEY_VM_COPIED);
+	size_t size = 0;
+	for (uint32_t i = 0; i < upkeep.count; i++) {
+		memcpy(list + size, upkeep.machines[i].uuid.bytes, VM_UUID_SIZE);
+		size += upkeep.machines[i].version != 0 ? VM_UUID_SIZE : 0;
+	}
+	if (size != published.size || (size > 0 && memcmp(list, published.data, size) != 0))
+		inventory_publish(body, FACT_KEY_VM_COPIED, list, size);
 }
 
 static bool is_in_operation(const struct engine_view *view, const char *name)
@@ -212,10 +238,12 @@ static uint32_t look(void *context)
 	hand_look(body->hand, &hand);
 	if (upkeep.count > 0)
 		state_volumes_watch();
+	node_id self = node_key_id(&body->keys.public_key);
+	if (upkeep.had_pools)
+		publish_copied(body, engine_body_view(body->engine, &now), self);
 	if (hand.standing == HAND_STANDING_NONE || !coupling_ledger_current(body->gossip, &now))
 		return ROUND_MS;
 	const struct engine_view *view = engine_body_view(body->engine, &now);
-	node_id self = node_key_id(&body->keys.public_key);
 	bool has_pools = tend_keys(view, self);
 	upkeep.command = (struct command_line){0};
 	if (is_free(&upkeep.states) &&

@@ -8,7 +8,10 @@
 #define ESSAIM_CEPH_UPKEEP_H
 
 #include "node/body.h"
+#include "proto/records/vm.h"
 
 bool ceph_upkeep_start(struct body *body);
+/* A change of that machine's state was not copied. It counts as unprotected until that succeeds. */
+void ceph_upkeep_unsaved(const struct vm_uuid *uuid);
 
 #endif

@@ -1,10 +1,13 @@
 #include "node/upkeep/state_volumes.h"
 
+#include <string.h>
+
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/journal.h"
 #include "node/observe/observe_tool.h"
+#include "node/upkeep/ceph_upkeep.h"
 #include "node/upkeep/vm_ask.h"
 
 #define MACHINES_PER_CALL 8
@@ -66,7 +69,13 @@ void state_volumes_create_missing(const struct engine_view *view, node_id self)
 
 static void on_line(void *context, const char *line)
 {
-	journal_say(LEVEL_warning, "UEFI variables or TPM state were not replicated: %s", line);
+	struct vm_uuid uuid;
+	size_t prefix = strlen(VM_STATE_UNSAVED);
+	if (strncmp(line, VM_STATE_UNSAVED, prefix) == 0 && vm_uuid_parse(line + prefix, &uuid))
+		ceph_upkeep_unsaved(&uuid);
+	else
+		journal_say(LEVEL_warning, "UEFI variables or TPM state were not replicated: %s",
+		            line);
 }
 
 static void on_end(void *context, const struct hand_result *result)

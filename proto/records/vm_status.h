@@ -16,7 +16,7 @@
 	S(3, NOT_ARMED, "not_armed", "its host does not guard it with a watchdog, or it cannot run elsewhere") \
 	S(4, NO_MAJORITY, "no_majority", "without its host, the voters that answer and can vote are not a majority") \
 	S(5, NO_HOST, "no_host", "no other reachable host accepts virtual machines") \
-	S(6, NO_COPY, "no_copy", "no other host has a current copy of its disks") \
+	S(6, NO_COPY, "no_copy", "no other host has a current copy of its disks, or of its UEFI or TPM state") \
 	S(7, NO_STORAGE, "no_storage", "no other host has its storages and bridges") \
 	S(8, NOT_ACCEPTED, "not_accepted", "no other host's libvirt can start its definition") \
 	S(9, UNCHECKED, "unchecked", "no other host has checked its definition yet") \

@@ -18,14 +18,20 @@ struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char
 	return found && fact.value.data != NULL ? fact.value : (struct bytes){0};
 }
 
-bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row)
+static bool is_listed_by_host(const struct engine_view *view, const struct vm_row *row,
+                              const char *key)
 {
-	struct bytes stopped = vm_fact_of(view, row->node, FACT_KEY_VM_STOPPED);
-	for (size_t at = 0; at + VM_UUID_SIZE <= stopped.size; at += VM_UUID_SIZE) {
-		if (memcmp(stopped.data + at, row->uuid.bytes, VM_UUID_SIZE) == 0)
+	struct bytes list = vm_fact_of(view, row->node, key);
+	for (size_t at = 0; at + VM_UUID_SIZE <= list.size; at += VM_UUID_SIZE) {
+		if (memcmp(list.data + at, row->uuid.bytes, VM_UUID_SIZE) == 0)
 			return true;
 	}
 	return false;
+}
+
+bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row)
+{
+	return is_listed_by_host(view, row, FACT_KEY_VM_STOPPED);
 }
 
 bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown)
@@ -67,6 +73,15 @@ static bool is_namesake(void *context, const struct engine_member *node, const s
 	return strcmp(vm->name, (*row)->name) == 0 && !vm_uuid_equal(&vm->uuid, &(*row)->uuid);
 }
 
+static bool has_single_copy(const struct engine_view *view, const struct vm_row *row)
+{
+	char pool[DISK_PATH_SIZE];
+	struct step_why why = {""};
+	vm_object_to_single_copy(view, row, &why);
+	return why.text[0] != '\0' || (vm_state_pool(view, row, pool) &&
+	                               !is_listed_by_host(view, row, FACT_KEY_VM_COPIED));
+}
+
 /* The obstacles are numbered in the order of these checks, so the highest one came closest. */
 static enum vm_status obstacle_on(const struct engine_view *view, const struct engine_member *node,
                                   const struct vm_row *row, const struct vm_seen *vm,
@@ -75,9 +90,7 @@ static enum vm_status obstacle_on(const struct engine_view *view, const struct e
 	struct step_why why = {""};
 	struct vm_answer verdict;
 	vm_object_to_replicas(view, row, node->id, !host_is_dead, &why);
-	if (!host_is_dead)
-		vm_object_to_single_copy(view, row, &why);
-	if (why.text[0] != '\0')
+	if (why.text[0] != '\0' || (!host_is_dead && has_single_copy(view, row)))
 		return VM_STATUS_NO_COPY;
 	if (!vm_has_surroundings(view, node, vm))
 		return VM_STATUS_NO_STORAGE;
@@ -127,14 +140,6 @@ static bool answers(const struct engine_view *view, node_id id)
 	       (node.state == REACHABLE || node.state == SUSPECT);
 }
 
-/* The host's answer can be old, for example because the fault has stalled its daemon too. */
-static bool has_single_copy(const struct engine_view *view, const struct vm_row *row)
-{
-	struct step_why why = {""};
-	vm_object_to_single_copy(view, row, &why);
-	return why.text[0] != '\0';
-}
-
 /* A host that is about to guard a fast guest no longer checks its disks for fast fail-over. */
 static bool is_armed(const struct engine_view *view, const struct vm_row *row)
 {
@@ -179,6 +184,6 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 	          !placement_allows(view, row, answer.value)))
 		answer.status = VM_STATUS_UNKNOWN;
 	else if (answer.status == VM_STATUS_PROTECTED && has_single_copy(view, row))
-		answer.status = VM_STATUS_NO_COPY;
+		answer.status = VM_STATUS_NO_COPY; /* The fault may have stalled its daemon too. */
 	return answer;
 }

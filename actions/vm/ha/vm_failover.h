@@ -12,6 +12,8 @@
 
 /* The machines that a host has stopped although they should run, VM_UUID_SIZE bytes for each. */
 #define FACT_KEY_VM_STOPPED "vm.stopped"
+/* The UUIDs of the machines whose UEFI variables and TPM state their host keeps current in Ceph. */
+#define FACT_KEY_VM_COPIED "vm.copied"
 #define FAILOVER_HOSTS_MAX 64 /* the first ones of a survey; a set of them is one word */
 
 /* The value of a fact; empty if the node has none. */

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "actions/programs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/ceph/client.h"
 #include "node/hand/virt/state/state.h"
@@ -355,6 +356,8 @@ static void poll_machine(struct watched *w)
 	if (w->child > 0 && waitpid(w->child, &status, WNOHANG) == 0)
 		return;
 	if (status != 0 || w->child < 0) {
+		dprintf(STDOUT_FILENO, VM_STATE_UNSAVED "%.*s\n", (int)strcspn(w->name, "."),
+		        w->name);
 		w->saved = 0;
 		w->pause = RETRY_S * 1000000 / POLL_US;
 	}

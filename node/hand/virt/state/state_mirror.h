@@ -4,7 +4,8 @@
  * live there.
  *
  *     attach-state UUID MINOR MODE   makes files and device equal; the definition is on stdin
- *     watch-state                    saves each change of every attached machine; never ends
+ *     watch-state                    saves each change of every attached machine; never ends.
+ *                                    After a failure it prints VM_STATE_UNSAVED and the UUID.
  *     detach-state UUID              saves for the last time, and marks the record as closed
  *     drop-state UUID                detaches without saving, for a device that is frozen
  *

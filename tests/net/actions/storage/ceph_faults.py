@@ -145,6 +145,19 @@ def newest_state(s: CephSite) -> bytes:
     return s.ceph.run("rados", "-p", POOL, "getomapval", name, keys[-1], "-")
 
 
+def unprotected_without_a_copy(s: CephSite, state_file: str) -> None:
+    """The running guests keep the rights with which they have connected."""
+    def grant(profile: str) -> None:
+        s.ceph.run("ceph", "auth", "caps", f"client.{USER}", "mon", "profile rbd", "osd", f"profile {profile}")
+    shows(s.h, 3, "uefi", protected=True)
+    grant("rbd-read-only")
+    s.file(1, state_file).write_text("mark")
+    shows(s.h, 3, "uefi", protected=False, ha_status="no_copy")
+    grant("rbd")
+    shows(s.h, 3, "uefi", protected=True)
+    expect(b"/tpm2/later" in newest_state(s), "it is protected only after the copy")
+
+
 @case("ceph: after a host is cut off, no acknowledged sector is lost, and UEFI and TPM state follow", lasts=150,
       alone=True)
 def fail_over(clusters: list[Any]) -> None:
@@ -164,6 +177,7 @@ def fail_over(clusters: list[Any]) -> None:
     s.file(1, f"{tpm}/mark").write_text("mark")
     wait_for(lambda: b"/tpm2/mark" in newest_state(s), "and of a change", 60, 1)
     s.do("vm", "resume", "uefi")
+    unprotected_without_a_copy(s, f"{tpm}/later")
     wait_for(lambda: len(acknowledged(s, 1)) > 5, "the guest writes", 60, 0.5)
 
     # The host still reaches Ceph, so only its permit stops the guest.
