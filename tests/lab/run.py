@@ -116,7 +116,8 @@ def main():
         print(f"skipped: the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")
         return 77
     with tempfile.TemporaryDirectory(prefix="essaim-lab-packages-") as os.environ[packages.SHARED]:
-        ends = run_all([c.sentence for c in chosen], max(1, asked.jobs), ["--keep"] * asked.keep)
+        ends = [end for alone, jobs in ((False, max(1, asked.jobs)), (True, 1))
+                for end in run_all([c.sentence for c in chosen if c.alone == alone], jobs, ["--keep"] * asked.keep)]
     print(f"{ends.count(True)} passed, {ends.count(False)} failed, 0 skipped")
     return 0 if chosen and all(ends) else 1
 

@@ -26,6 +26,7 @@ PARTS = {"replicated": ("r0", "mirror"), "logical": ("wide", "fast"), "folders":
          "ceph": ("pool",)}
 TYPES = {"r0": "drbd-lvm", "mirror": "drbd", "wide": "lvm-thin", "fast": "lvm", "nas": "nfs", "vms": "dir",
          "tank": "zfs", "pool": "rbd"}
+VERBS = ("volumes", "transfers", "running_guest", "new_guests", "guest_snapshots")
 BOOT_BYTES = 1024  # The guest writes only here.
 URL = "http://10.9.0.1:8080/image"
 
@@ -156,10 +157,10 @@ class Contract:
         self.lab.run("vm delete live --confirm live")
         self.lab.run("volume confirm live")
 
-    def check(self) -> None:
+    def check(self, verbs: tuple[str, ...]) -> None:
         before = self.present()
-        for part in (self.volumes, self.transfers, self.new_guests, self.guest_snapshots, self.running_guest):
-            part()
+        for name in verbs:
+            getattr(self, name)()
         expect(self.present() == before, f"nothing is left on {self.storage}: {self.present()}")
 
 
@@ -202,7 +203,7 @@ def split_stack_receives_nothing(lab: ContractSite) -> None:
     lab.run("vm clone origin new --storage r0", says="essaim drbd show r0", status=1)
 
 
-def check_storages(new_site: Any, names: tuple[str, ...]) -> None:
+def check_storages(new_site: Any, names: tuple[str, ...], verbs: tuple[str, ...] = VERBS) -> None:
     lab = ContractSite(new_site)
     types = re.findall(r"dir\|[\w|-]+", lab.run("help storage add"))[0].split("|")
     tested = [TYPES[storage] for part in PARTS.values() for storage in part]
@@ -210,7 +211,7 @@ def check_storages(new_site: Any, names: tuple[str, ...]) -> None:
     for storage in names:
         contract = contract_of(lab, storage)
         expect(lab.essaim(f"storage show {storage}")["type"] == TYPES[storage], f"{storage} has its type")
-        contract.check()
+        contract.check(verbs)
     if "r0" in names:
         split_stack_receives_nothing(lab)
 
@@ -235,6 +236,12 @@ def zfs(new_site: Any) -> None:
     check_storages(new_site, PARTS["zfs"])
 
 
-@case("storage contract: every verb works on rbd, or is refused for a capability", lasts=1600)
-def rbd(new_site: Any) -> None:
-    check_storages(new_site, PARTS["ceph"])
+# Ceph's client takes seconds to start in the emulator, and runs into its timeouts beside another scenario.
+@case("storage contract: the verbs for volumes and running guests work on rbd", lasts=1200, alone=True)
+def rbd_volumes(new_site: Any) -> None:
+    check_storages(new_site, PARTS["ceph"], VERBS[:3])
+
+
+@case("storage contract: the verbs for new guests and snapshots work on rbd", lasts=1200, alone=True)
+def rbd_guests(new_site: Any) -> None:
+    check_storages(new_site, PARTS["ceph"], VERBS[3:])
