@@ -1391,7 +1391,7 @@ paths:
                 "monitors": {"type": "string", "description": "rbd: the addresses or names of Ceph's monitors"}
                 "user": {"type": "string", "description": "rbd: the name of the Ceph client"}
                 "resource": {"type": "string", "description": "drbd-lvm: the DRBD resource that holds the volume group"}
-                "on": {"type": "string", "description": "drbd: the lvm or lvm-thin storage that holds the copies"}
+                "on": {"type": "string", "description": "drbd: the lvm, lvm-thin or zfs storage that holds the copies"}
                 "network": {"type": "string", "description": "drbd: the replication network; default: the cluster's"}
                 "port": {"type": "string", "description": "drbd: the first of 256 TCP ports; default: 7900"}
                 "nodes": {"type": "string", "description": "the nodes that have it; default: all, including future members"}

@@ -59,7 +59,8 @@ int drbd_build_plan(const struct plan_context *context, const struct storage_row
 	int r = plan_hosts(context->view, storage, plan, why);
 	if (r < 0)
 		return r;
-	if (storage_find(context->view, storage->source, &below, NULL) && below.pool[0] != '\0')
+	if (storage_find(context->view, storage->source, &below, NULL) &&
+	    storage_has(&below, CAPABILITY_LOGICAL) && below.pool[0] != '\0')
 		say(pool, sizeof pool, "%s/%s", below.group, below.pool);
 	if (!drbd_survey_plan(plan->memo, storage, pool))
 		return DRBD_REFUSE(why, -E2BIG, "the operation's saved state is too large");
@@ -190,17 +191,17 @@ bool drbd_addresses_fit(const char *first, const char *second, struct step_why *
 	                   first, second);
 }
 
-bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *group,
+bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *folder,
                      struct step_why *why)
 {
 	struct drbd_copy *copy = &row->copies[side];
 	const char *peer = row->copies[1 - side].address;
 	copy->node = node;
-	say(copy->backing, sizeof copy->backing, "/dev/%s/essaim-%u-op%llu", group, row->minor,
+	say(copy->backing, sizeof copy->backing, "%sessaim-%u-op%llu", folder, row->minor,
 	    (unsigned long long)context->operation->number);
 	if (strlen(copy->backing) == DEVICE_PATH_MAX)
-		return DRBD_REFUSE(why, false, "the name of the volume group '%s' is too long",
-		                   group);
+		return DRBD_REFUSE(why, false, "the path %s is too long for DRBD's volumes",
+		                   folder);
 	copy->missing = is_left_out(context, node);
 	if (copy->missing) {
 		copy->outdated = 1;
@@ -215,13 +216,14 @@ bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, cons
 bool drbd_reserve(CONTEXT, const struct storage_row *storage, struct drbd_row *row,
                   struct verb_changes *out, struct step_why *why)
 {
-	char tag[VOLUME_TAG_MAX + 1];
+	char tag[VOLUME_TAG_MAX + 1], folder[DISK_PATH_SIZE];
 	struct storage_row below;
 	struct drbd_row other;
 	uint32_t slot;
 	if (row->size > DRBD_SIZE_MAX)
 		return DRBD_REFUSE(why, false, DRBD_TOO_LARGE);
-	if (!storage_find(context->view, storage->source, &below, NULL))
+	if (!storage_find(context->view, storage->source, &below, NULL) ||
+	    !storage_volume_path(&below, "", folder, sizeof folder))
 		return DRBD_REFUSE(why, false, "the storage '%s' was removed", storage->source);
 	if (!find_slot(context, storage, out, &slot))
 		return DRBD_REFUSE(why, false,
@@ -243,9 +245,10 @@ bool drbd_reserve(CONTEXT, const struct storage_row *storage, struct drbd_row *r
 	volume_tag(context->operation, tag);
 	for (int side = 0; side < 2; side++) {
 		struct drbd_copy *copy = &row->copies[side];
-		memcpy(copy->pool, below.pool, sizeof copy->pool);
+		say(copy->pool, sizeof copy->pool, "%s",
+		    storage_is_pooled(&below) ? "" : below.pool);
 		say(copy->tag, sizeof copy->tag, "%s-%u", tag, row->minor);
-		if (!drbd_place_copy(context, row, side, storage->nodes[side], below.group, why))
+		if (!drbd_place_copy(context, row, side, storage->nodes[side], folder, why))
 			return false;
 	}
 	/* The memo is committed only with the last batch of changes. */
@@ -337,12 +340,18 @@ BUILD(drbd_start_copy)
 	return drbd_call_each(context, PROGRAM_DRBD, "start", out, why);
 }
 
+static bool starts_zeroed(CONTEXT, const struct drbd_copy *copy)
+{
+	return source_is_zvol(copy->backing) ||
+	       drbd_answer_is(context->memo, copy->node, "zeroed", "yes");
+}
+
 BUILD(drbd_first_sync)
 {
 	struct drbd_row row;
 	bool zeroed = drbd_turn(context, "first-sync", &row) &&
-	              drbd_answer_is(context->memo, row.copies[0].node, "zeroed", "yes") &&
-	              drbd_answer_is(context->memo, row.copies[1].node, "zeroed", "yes");
+	              starts_zeroed(context, &row.copies[0]) &&
+	              starts_zeroed(context, &row.copies[1]);
 	bool built = drbd_call_each(context, PROGRAM_DRBD_WAIT, "first-sync", out, why);
 	if (next_clone(context, "first-sync") != NULL)
 		command_word(out,

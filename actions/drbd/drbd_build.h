@@ -60,8 +60,8 @@ bool drbd_build_rows(const struct step_context *context, enum operation_state st
 bool drbd_survey_plan(char *memo, const struct storage_row *storage, const char *pool);
 /* Whether they differ and are of one family. */
 bool drbd_addresses_fit(const char *first, const char *second, struct step_why *why);
-/* Puts that copy on a surveyed node, in a new volume of `group`, and takes the node's secret. */
-bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *group,
+/* Puts that copy on a surveyed node, in a new volume in `folder`, and takes the node's secret. */
+bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *folder,
                      struct step_why *why);
 
 CHECK(drbd_build_planned);

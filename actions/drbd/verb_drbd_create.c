@@ -30,11 +30,15 @@ static int describe(const struct engine_view *view, const struct arguments *argu
 {
 	const char *name = arguments_get(arguments, "name");
 	struct drbd_row *row = &out->row;
+	struct storage_row lower;
 	uint64_t size = 0;
 	*out = (struct new_stack){.row = {.kind = DRBD_CLASSIC, .partition = 1}};
 	int r = storage_take_mirror(view, arguments, &out->below, why);
 	if (r < 0 || (r = volume_size(arguments_get(arguments, "size"), 0, &size, why)) < 0)
 		return r;
+	if (storage_find(view, out->below.source, &lower, NULL) &&
+	    storage_lacks(&lower, CAPABILITY_LOGICAL, "use a storage of type drbd instead", why))
+		return -EINVAL;
 	if (!storage_name_legal(group_name(arguments)))
 		return DRBD_REFUSE(why, -EINVAL, "'%.70s' is not the name of a volume group",
 		                   group_name(arguments));

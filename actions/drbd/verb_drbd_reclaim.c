@@ -158,11 +158,10 @@ static CHECK(found_copies)
 	const char *node = step_argument(context, "node");
 	if (former_id(context) != 0)
 		return STEP_OK;
-	return verdict_why(
-	    why, STEP_FAILED,
-	    "'%s' does not have the address and the logical volumes of these copies; "
-	    "to give it new ones: essaim drbd replace %s --node %s --with %s",
-	    node, step_argument(context, "name"), node, node);
+	return verdict_why(why, STEP_FAILED,
+	                   "'%s' does not have the address and the volumes of these copies; "
+	                   "to give it new ones: essaim drbd replace %s --node %s --with %s",
+	                   node, step_argument(context, "name"), node, node);
 }
 
 /* ---- the rows ---- */

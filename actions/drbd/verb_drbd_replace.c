@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "actions/drbd/replace_plan.h"
+#include "actions/storage/disk_list.h"
 
 #define VARIANT "one volume"
 
@@ -29,16 +30,16 @@ static bool continues(CONTEXT)
 	       volume_memo_is(context, "mode", "finish");
 }
 
-/* The new copy has the volume group, pool and tag of the old one. */
+/* The new copy has the folder, pool and tag of the old one. */
 static bool move_copy(CONTEXT, struct drbd_row *row, struct step_why *why)
 {
-	char group[VOLUME_NAME_MAX + 1];
+	char folder[DEVICE_PATH_MAX + 1];
 	int side = replaced_side(context, row);
 	if (continues(context))
 		return true;
-	const char *below = row->copies[side].backing + strlen("/dev/");
-	say(group, sizeof group, "%.*s", (int)strcspn(below, "/"), below);
-	return drbd_place_copy(context, row, side, context->operation->targets[NEW_HOST], group,
+	const char *old = row->copies[side].backing;
+	say(folder, sizeof folder, "%.*s", (int)(disk_file_name(old) - old), old);
+	return drbd_place_copy(context, row, side, context->operation->targets[NEW_HOST], folder,
 	                       why);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "actions/drbd/verb_drbd.h"
+#include "actions/storage/disk_list.h"
 #include "actions/verbs.h"
 
 static bool named_storage(const struct plan_context *context, struct storage_row *out)
@@ -254,14 +255,16 @@ static bool remove_rows(CONTEXT, enum operation_state state, struct verb_changes
 	    !verb_volume_remove.rows(context, state, out, why))
 		return false;
 	struct engine_member third;
+	bool on_zfs = source_is_zvol(row.retired.backing);
 	if (row.retired.node != 0 &&
 	    view_member_by_id(context->view, view_known_as(context->view, row.retired.node),
 	                      &third) &&
 	    drbd_side_of(context->view, &row, third.id) < 0)
 		verdict_why(why, STEP_OK,
 		            "an unfinished replacement has left a copy on %s; delete it there with "
-		            "'lvremove %s'",
-		            third.name, row.retired.backing);
+		            "'%s %s'",
+		            third.name, on_zfs ? "zfs destroy" : "lvremove",
+		            row.retired.backing + (on_zfs ? strlen(ZVOL_PREFIX) : 0));
 	return skipped_copy(context, &row) < 0 ? drbd_change(out, &row, true, version)
 	                                       : keep_rest(context, &row, version, out, why);
 }

@@ -23,7 +23,8 @@ bool disk_backing_of(const struct engine_view *view, const struct disk_end *end,
 	if (side < 0 || end->volume[0] == '\0' ||
 	    !storage_find(view, resource.storage, &storage, NULL))
 		return false;
-	*out = (struct disk_end){.kind = DISK_LVM};
+	*out = (struct disk_end){.kind = source_is_zvol(resource.copies[side].backing) ? DISK_POOLED
+	                                                                               : DISK_LVM};
 	say(out->path, sizeof out->path, "%s", resource.copies[side].backing);
 	say(out->pool, sizeof out->pool, "%s", resource.copies[side].pool);
 	say(out->storage, sizeof out->storage, "%s", storage.source);
@@ -63,9 +64,14 @@ static bool files_share(const struct plan_context *context, node_id node,
 	return answer.size > 0 || OBJECT("its file system has no reflinks, as XFS and Btrfs have");
 }
 
+static bool is_in_pool(const struct disk_end *end)
+{
+	return end->kind == DISK_POOLED || end->pool[0] != '\0';
+}
+
 static bool in_one_pool(const struct disk_end *a, const struct disk_end *b, struct step_why *why)
 {
-	return (a->pool[0] != '\0' && strcmp(a->pool, b->pool) == 0 &&
+	return (is_in_pool(a) && strcmp(a->pool, b->pool) == 0 &&
 	        strncmp(a->path, b->path, folder_size(a->path)) == 0) ||
 	       OBJECT("it is not in a thin pool");
 }
@@ -107,8 +113,8 @@ static bool can_share(const struct plan_context *context, const struct disk_list
 	if (from->qcow2 != to->qcow2)
 		return OBJECT("it is a qcow2 image on a block device");
 	if (disk->padded)
-		return storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES) &&
-		       from->pool[0] != '\0' && strcmp(storage.source, from->storage) == 0;
+		return storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES) && is_in_pool(from) &&
+		       strcmp(storage.source, from->storage) == 0;
 	if (from->kind == DISK_DEVICE)
 		return replica_shares(context->view, list, disk, why);
 	if (from->kind == DISK_POOLED)

@@ -36,6 +36,8 @@ essaim_lvm = executable('essaim-lvm', lvm_sources,
 drbd_sources = files(
   'drbd/adjust.c',
   'drbd/backing.c',
+  'drbd/backing_lvm.c',
+  'drbd/backing_zvol.c',
   'drbd/bad_request.c', 'drbd/bad_sector.c',
   'drbd/bad_sector_peer.c',
   'drbd/connection.c',
@@ -103,6 +105,7 @@ copy_sources = files(
   'volume/pool_words.c',
   'volume/rbd.c',
   'volume/zvol.c',
+  'volume/zvol_backing.c',
 )
 subdir('virt/edit')
 subdir('import')

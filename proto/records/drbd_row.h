@@ -53,9 +53,9 @@ enum drbd_takeover {
 struct drbd_copy {
 	node_id node;
 	char address[ADDRESS_TEXT_SIZE];   /* without port or brackets; may be "" if adopted */
-	char backing[DEVICE_PATH_MAX + 1]; /* /dev/GROUP/NAME if essaim created it */
+	char backing[DEVICE_PATH_MAX + 1]; /* /dev/GROUP/NAME or a zvol, if essaim created it */
 	char pool[VOLUME_NAME_MAX + 1];    /* the thin pool of the backing volume, or "" */
-	char tag[VOLUME_TAG_MAX + 1];      /* LVM tag of the backing volume; "" if adopted */
+	char tag[VOLUME_TAG_MAX + 1];      /* tag of the backing volume; "" if adopted */
 	/* 0: the copy is current. Otherwise the number of the operation that last outdated it. */
 	uint64_t outdated;
 	/* Its host has no logical volume for it. It is outdated, and its address may be "". */

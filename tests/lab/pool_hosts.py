@@ -17,13 +17,15 @@ Destination={CEPH_ADDRESS}
 Gateway=10.9.3.2
 """
 DATASET = "tank/vms"
+ZVOLS = f"/dev/zvol/{DATASET}"
 INSTALL_ZFS = f"""set -e; tar -xmC / --keep-directory-symlink --no-overwrite-dir; depmod; udevadm control --reload
-modprobe zfs zfs_arc_max={96 << 20}; truncate -s 400M /srv/tank; zpool create -m none tank /srv/tank
+echo options zfs zfs_arc_max={96 << 20} >/etc/modprobe.d/zfs.conf; modprobe zfs
+[ -b $disk ] || truncate -s 400M $disk; zpool create -m none tank $disk
 zfs create {DATASET}"""
 
 
-def add_zfs(host: Any) -> None:
-    host.sh(INSTALL_ZFS, 600, zfs_archive())
+def add_zfs(host: Any, disk: str = "/srv/tank") -> None:
+    host.sh(f"disk={disk}; {INSTALL_ZFS}", 600, zfs_archive())
 
 
 def wire_for_ceph(host: Any) -> None:

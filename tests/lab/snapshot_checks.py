@@ -29,7 +29,8 @@ def on_both_hosts(site: SoakSite, path: str, mib: int) -> bytes:
 def await_no_copies(site: SoakSite, guest: str = "web") -> None:
     wait_for(lambda: not snapshots(site, guest), "no snapshot is listed", 400, 3)
     for host in HOSTS:
-        expect(".kept-s" not in site[host].sh("lvs -o name", limit=120), f"{host} has no copy of a snapshot")
+        names = site[host].sh("lvs -o name; [ ! -e /sbin/zfs ] || zfs list -o name", limit=120)
+        expect(".kept-s" not in names, f"{host} has no copy of a snapshot")
 
 
 def check_and_remove(site: SoakSite, earlier: list[Write]) -> int:

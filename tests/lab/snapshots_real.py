@@ -122,9 +122,10 @@ def on_drbd(site: SoakSite) -> None:
         expect(on_both_hosts(site, backing_of(site, guest), MIB) == data, f"'{guest}' has the right data")
         expect(not was_resynchronized(site, guest), f"'{guest}' needed no resync")
     site.order("vm clone two plain --snapshot good --storage thin")
-    expect(contents(site, "a", "/dev/vg0/plain", MIB) == good and
-           int(site["a"].sh("blockdev --getsize64 /dev/vg0/plain")) == len(good), "a copy lacks DRBD's metadata")
-    site["b"].sh(f"lvremove -y {snapshots(site, 'two')['good']['disks'][0]['path']}")
+    plain = f"{site.pool_folder}/plain"
+    expect(contents(site, "a", plain, MIB) == good and int(site["a"].sh(f"blockdev --getsize64 {plain}")) == len(good),
+           "a copy lacks DRBD's metadata")
+    site.remove_volume("b", snapshots(site, "two")["good"]["disks"][0]["path"])
     revert(site, "two")
     expect(on_both_hosts(site, backing_of(site, "two"), MIB) == good, "a host that lacks the snapshot gets the data")
     site.order("vm remove-snapshot two good")

@@ -27,7 +27,7 @@ HOST_SETUP = r"""set -e
 mkdir -p /etc/systemd/system-generators
 for name in nfs-server- rpc-pipefs- systemd-sysv- systemd-getty- systemd-gpt-auto- systemd-cryptsetup- \
     systemd-veritysetup- systemd-integritysetup- systemd-hibernate-resume- systemd-rc-local- systemd-debug-; do
-    ln -sf /dev/null /etc/systemd/system-generators/${{name}}generator
+    ln -sf /dev/null /etc/systemd/system-generators/${name}generator
 done
 for unit in nfs-server.service nfs-client.target rpcbind.service rpcbind.socket cron.service logrotate.timer \
     getty.target systemd-logind.service systemd-update-utmp.service systemd-update-utmp-runlevel.service \
@@ -35,9 +35,11 @@ for unit in nfs-server.service nfs-client.target rpcbind.service rpcbind.socket 
     modprobe@loop.service dev-hugepages.mount dev-mqueue.mount sys-kernel-debug.mount sys-kernel-tracing.mount; do
     ln -sf /dev/null /etc/systemd/system/$unit
 done
-echo 'devices {{ global_filter = [ "r|^/dev/drbd1[0-2][0-9][0-9]$|" ] }}' >/etc/lvm/lvmlocal.conf
+echo 'devices { global_filter = [ "r|^/dev/drbd1[0-2][0-9][0-9]$|" ] }' >/etc/lvm/lvmlocal.conf
 printf 'ON_SHUTDOWN=shutdown\nSHUTDOWN_TIMEOUT=1\n' >>/etc/default/libvirt-guests
 networkctl reload
+"""
+THIN_POOL = r"""set -e
 # A pool that passes discards down leaks their blocks if the power is cut meanwhile.
 vgcreate -q -s 1M vg0 /dev/vdb /dev/vdc
 lvcreate -qy -n pool -L {pool_mib}M vg0 /dev/vdb
@@ -53,6 +55,8 @@ class SoakSite(Site):
     definition = soak_guest.DEFINITION
     failover = "normal"
     disk_mib = 72  # Its thin pool has 8 less.
+    pool_options = "--type lvm-thin --vg vg0 --pool pool"
+    pool_folder = "/dev/vg0"
 
     def __init__(self, build: str) -> None:
         super().__init__(build, count=3, disk_mib=self.disk_mib, whole=HOSTS)
@@ -109,7 +113,7 @@ class SoakSite(Site):
         wait_for(lambda: self.whole() and self.status(WITNESS).get("level", 0) >= 7, "the cluster is whole", step=2)
         wait_for(lambda: [node["libvirt"] for node in self.order("vm list")["nodes"]].count("seen") == 2,
                  "both hosts report their libvirt", limit=300, step=2)
-        self.order("storage add thin --type lvm-thin --vg vg0 --pool pool --nodes a,b")
+        self.order(f"storage add thin {self.pool_options} --nodes a,b")
         self.order(f"storage add mirror --type drbd --nodes a,b --on thin --network {NETWORK}")
         self.at_once(lambda host: self.essaim(host.name, f"repository add on-{host.name} /srv/{host.name} --timeout 5m",
                                               limit=400), HOSTS)
@@ -119,10 +123,17 @@ class SoakSite(Site):
 
     def install_host(self, host: Machine) -> None:
         host.put("/etc/systemd/network/12-soak.network", soak_guest.NETWORK_FILE.format(number=host.number))
-        host.sh(HOST_SETUP.format(disk_mib=self.disk_mib, pool_mib=self.disk_mib - 8), limit=300)
+        host.sh(HOST_SETUP, limit=300)
+        self.create_pool(host)
         host.put("/usr/bin/restic", Path(shutil.which("restic") or "").read_bytes())
         host.sh(f"chmod +x /usr/bin/restic; mkdir /srv/{host.name}")
         prepare_host(host)
+
+    def create_pool(self, host: Machine) -> None:
+        host.sh(THIN_POOL.format(disk_mib=self.disk_mib, pool_mib=self.disk_mib - 8), limit=300)
+
+    def remove_volume(self, host: str, path: str) -> None:
+        self[host].sh(f"lvremove -y {path}")
 
     def create_guest(self) -> None:
         a = self["a"]

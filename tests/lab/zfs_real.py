@@ -5,11 +5,10 @@ import counter
 from backup_site_real import BackupSite
 from case import case
 from import_files import MIB, contents
-from pool_hosts import DATASET, add_zfs
+from pool_hosts import DATASET, ZVOLS, add_zfs
 from site_of import expect, wait_for
 
 NEEDS_WHOLE_IMAGE = True
-ZVOLS = f"/dev/zvol/{DATASET}"
 # A guest has used its whole disk for LVM.
 GUEST_LVM = """set -e; truncate -s 16M /root/lvm; device=$(losetup -f --show /root/lvm)
 vgcreate -q --devices $device guest $device; lvcreate -q -y -an -Zn --devices $device -L 4M -n root guest

@@ -23,7 +23,7 @@ NOT_SENTENCES = {(name, part) for name, parts in {
     "node/hand/backup/catalog.c": ("not load",),
     "node/hand/backup/repository_access.c": ("wrong password",),
     "node/hand/backup/restic.c": ("already locked", "invalid data", "verification failed"),
-    "node/hand/drbd/backing.c": ("nsufficient free",),
+    "node/hand/drbd/backing_lvm.c": ("nsufficient free",),
     "node/hand/drbd/build.c": ("held open",),
     "node/hand/drbd/resource.c": ("held open",),
     "node/hand/drbd/roles.c": ("held open",),

@@ -14,7 +14,7 @@
 #include "proto/text/value.h"
 
 #define PORT_MIN 1024
-#define NEEDS_BACKING "DRBD needs a local storage of type lvm or lvm-thin"
+#define NEEDS_BACKING "DRBD needs a local storage of type lvm, lvm-thin or zfs"
 #define PORT_MAX (UINT16_MAX + 1 - DRBD_SLOTS)
 
 int storage_holds_copies(const struct engine_view *view, const char *name, node_id node,
@@ -27,6 +27,8 @@ int storage_holds_copies(const struct engine_view *view, const char *name, node_
 	if (storage_lacks(&below, CAPABILITY_DRBD_BACKING, NEEDS_BACKING ": essaim storage list",
 	                  why))
 		return -EINVAL;
+	if (storage_awaits_upgrade(view, &below, why))
+		return -ENOTSUP;
 	if (below.shared)
 		verdict_why(why, STEP_FAILED,
 		            NEEDS_BACKING ", but '%s' is shared: essaim storage list", name);
@@ -99,8 +101,9 @@ int storage_take_mirror(const struct engine_view *view, const struct arguments *
 {
 	const char *nodes = arguments_get(arguments, "nodes"), *on = arguments_get(arguments, "on");
 	if (on == NULL) {
-		verdict_why(why, STEP_FAILED,
-		            "name the LVM storage that will hold the copies, as in --on fast");
+		verdict_why(
+		    why, STEP_FAILED,
+		    "name the LVM or ZFS storage that will hold the copies, as in --on fast");
 		return -EINVAL;
 	}
 	out->type = STORAGE_DRBD;

@@ -23,7 +23,7 @@
 	C(8, DRBD_BACKING, "drbd-backing", "It can lie beneath DRBD, unless it is shared.") \
 	C(9, REPLICATED_VOLUMES, "replicated-volumes", "Each volume is a DRBD resource on another storage. This allows fast fail-over.") \
 	C(10, REPLICATED_GROUP, "replicated-group", "All volumes are on one dual-primary DRBD resource.") \
-	C(11, SHARED_BLOCKS, "shared-blocks", "`vm snapshot` and `vm clone` are instant. A folder needs reflinks, and DRBD a thin pool beneath it.") \
+	C(11, SHARED_BLOCKS, "shared-blocks", "`vm snapshot` and `vm clone` are instant. A folder needs reflinks, and DRBD a thin pool or ZFS beneath it.") \
 	C(12, NETWORK, "network", "Hosts reach it as clients with a key, and keep a copy of a machine's UEFI variables and TPM state in it.")
 
 #define POOL_LEVEL 7      /* from which ZFS and Ceph have volumes */

@@ -26,7 +26,7 @@ static int source_of(const struct storage_row *row, const char *volume, char *ou
 
 const struct storage_driver zfs_driver = {
     .capabilities = CAPABILITY_VOLUMES | CAPABILITY_LOCAL | CAPABILITY_THIN | CAPABILITY_SNAPSHOTS |
-                    CAPABILITY_SHARED_BLOCKS,
+                    CAPABILITY_SHARED_BLOCKS | CAPABILITY_DRBD_BACKING,
     .level = POOL_LEVEL,
     .illegal_letters = "+",
     .steps = POOL_STEPS,

@@ -61,8 +61,7 @@ static int choose_state(const struct plan_context *context, struct step_why *why
 	r->labels[0] = ',';
 	int status = id != NULL ? state_find(context->view, name, id, &r->record, why)
 	                        : find_latest(r, name);
-	r->firmware_lost =
-	    status == 0 && snapshot_drop_lost(context->view, context->now_wall, &r->record);
+	r->firmware_lost = status == 0 && snapshot_locate(context, &r->record);
 	r->has_state = status == 0 && state_of_record(context->view, &r->record, &r->state);
 	r->whole = r->has_state && (id != NULL || r->record.whole);
 	if (status == 0 && is_snapshot(&r->record) && !r->whole)

@@ -72,33 +72,55 @@ bool snapshot_is_on(const struct engine_view *view, const struct disk_list *reco
 	       !state_needs_its_host(view, record, state);
 }
 
-static bool reports_all_copies(const struct engine_view *view, const struct disk_list *record,
-                               node_id host)
-{
-	struct lvm_name name;
-	for (const struct disk_copy *disk = record->disks; disk < record->disks + record->count;
-	     disk++) {
-		if (!snapshot_replicates(disk) || !lvm_name_from_path(disk->to.path, &name) ||
-		    logical_volume_reported(view, host, name.group, name.volume) == NULL)
-			return false;
-	}
-	return true;
-}
-
 static bool is_reported_by_now(const struct disk_list *record, instant now_wall)
 {
 	return now_wall / SECOND > (int64_t)record->kept_at_seconds + REPORTED_WITHIN_S;
 }
 
-/* As after a disk was replaced. */
-static bool has_lost_copies(const struct engine_view *view, const struct disk_list *record,
-                            node_id host)
+void snapshot_reduce_to_holder(struct disk_list *record, copy_finder *find, const void *context)
 {
-	for (uint32_t i = 0; i < record->count; i++) {
-		if (logical_volume_is_absent(view, host, record->disks[i].to.path))
-			return true;
+	const node_id hosts[] = {record->source, record->peer};
+	uint32_t present[2] = {0}, absent[2] = {0};
+	for (size_t i = 0; i < 2 && record->peer != 0; i++) {
+		for (const struct disk_copy *disk = record->disks;
+		     disk < record->disks + record->count; disk++) {
+			enum copy_presence found = find(context, hosts[i], &disk->to);
+			present[i] += found == COPY_PRESENT && snapshot_replicates(disk);
+			absent[i] += found == COPY_ABSENT;
+		}
 	}
-	return false;
+	for (size_t i = 0; i < 2; i++) {
+		if (present[i] == record->count && absent[1 - i] > 0)
+			record->source = record->peer = hosts[i];
+	}
+}
+
+static enum copy_presence find_in_report(const void *view, node_id host,
+                                         const struct disk_end *copy)
+{
+	struct lvm_name name;
+	if (lvm_name_from_path(copy->path, &name) &&
+	    logical_volume_reported(view, host, name.group, name.volume) != NULL)
+		return COPY_PRESENT;
+	return logical_volume_is_absent(view, host, copy->path) ? COPY_ABSENT : COPY_UNKNOWN;
+}
+
+static enum copy_presence find_in_pool(const void *plan, node_id host, const struct disk_end *copy)
+{
+	const struct plan_context *context = plan;
+	struct engine_member member;
+	struct bytes answer;
+	if (copy->kind != DISK_POOLED || !view_member_by_id(context->view, host, &member) ||
+	    member.state == UNREACHABLE ||
+	    preflight_identify(context, host, copy->path, &answer) != 0)
+		return COPY_UNKNOWN;
+	return answer.size > 0 ? COPY_PRESENT : COPY_ABSENT;
+}
+
+bool snapshot_locate(const struct plan_context *context, struct disk_list *record)
+{
+	snapshot_reduce_to_holder(record, find_in_pool, context);
+	return snapshot_drop_lost(context->view, context->now_wall, record);
 }
 
 bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
@@ -112,15 +134,10 @@ bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
 
 bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct disk_list *record)
 {
-	const node_id hosts[] = {record->source, record->peer};
 	struct engine_member source;
 	bool dropped = false;
-	for (size_t i = 0; i < 2 && record->peer != 0 && is_reported_by_now(record, now_wall);
-	     i++) {
-		if (reports_all_copies(view, record, hosts[i]) &&
-		    has_lost_copies(view, record, hosts[1 - i]))
-			record->source = record->peer = hosts[i];
-	}
+	if (is_reported_by_now(record, now_wall))
+		snapshot_reduce_to_holder(record, find_in_report, view);
 	if (!is_snapshot(record) || record->peer != 0 ||
 	    (view_member_by_id(view, record->source, &source) &&
 	     !(source.state == UNREACHABLE && leave_surely_off(view, source.id))))
@@ -184,7 +201,7 @@ bool snapshot_is_usable(const struct plan_context *context, struct disk_list *re
 	struct engine_member host;
 	if (!state_of_record(view, record, &state))
 		return false;
-	snapshot_drop_lost(view, context->now_wall, record);
+	snapshot_locate(context, record);
 	for (uint32_t i = 0; view->member(view->context, i, &host); i++) {
 		if (host.state != UNREACHABLE && snapshot_is_on(view, record, &state, host.id))
 			return has_all_disks(context, record, host.id);
@@ -206,7 +223,7 @@ int snapshot_open(const struct plan_context *context, const struct vm_row *guest
 		    -ENOENT,
 		    "that snapshot is incomplete, or of a deleted machine: essaim vm history %s",
 		    SHELL_WORD(guest->name));
-	snapshot_drop_lost(view, context->now_wall, record);
+	snapshot_locate(context, record);
 	const node_id hosts[] = {view_known_as(view, guest->node), record->source, record->peer};
 	for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
 		if (view_member_by_id(view, hosts[i], host) && host->state != UNREACHABLE &&

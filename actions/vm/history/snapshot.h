@@ -50,6 +50,15 @@ bool snapshot_is_on(const struct engine_view *view, const struct disk_list *reco
  * and `peer`. Firmware state on a dead or removed host is dropped; returns whether there was some.
  */
 bool snapshot_drop_lost(const struct engine_view *view, instant now_wall, struct disk_list *record);
+/* The same, but it also asks the hosts about zvols, which are in no report. */
+bool snapshot_locate(const struct plan_context *context, struct disk_list *record);
+
+enum copy_presence { COPY_UNKNOWN, COPY_PRESENT, COPY_ABSENT };
+typedef enum copy_presence copy_finder(const void *context, node_id host,
+                                       const struct disk_end *copy);
+
+/* The first half of snapshot_drop_lost, by any source of knowledge. */
+void snapshot_reduce_to_holder(struct disk_list *record, copy_finder *find, const void *context);
 /* Whether that copy is a logical volume which all of its hosts report as absent. */
 bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
                              const struct disk_list *record, const struct disk_copy *disk);

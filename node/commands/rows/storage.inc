@@ -46,7 +46,7 @@
 			    {"user", "NAME", "user", OPTION_TEXT, NULL, "rbd: the name of the Ceph client"},
 			    CEPH_KEY_FILE,
 			    {"resource", "RESOURCE", "resource", OPTION_TEXT, NULL, "drbd-lvm: the DRBD resource that holds the volume group"},
-			    {"on", "STORAGE", "on", OPTION_TEXT, NULL, "drbd: the lvm or lvm-thin storage that holds the copies"},
+			    {"on", "STORAGE", "on", OPTION_TEXT, NULL, "drbd: the lvm, lvm-thin or zfs storage that holds the copies"},
 			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "drbd: the replication network; default: the cluster's"},
 			    {"port", "PORT", "port", OPTION_TEXT, NULL, "drbd: the first of 256 TCP ports; default: 7900"},
 			    {"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the nodes that have it; default: all, including future members"},

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #define ZVOL_NAME_SIZE 256
+#define ZVOL_BLOCK_BYTES 16384 /* of those that essaim creates */
 
 /* The dataset behind a device. False: it is not a zvol. */
 bool zvol_name_of(const char *device, char out[ZVOL_NAME_SIZE]);

@@ -1,5 +1,5 @@
 /*
- * backing.c: the logical volume beneath a copy, and DRBD's metadata at its end.
+ * backing.c: the volume beneath a copy, and DRBD's metadata at its end.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -10,111 +10,33 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "node/hand/common/lvcreate.h"
+#include "actions/storage/disk_list.h"
 #include "node/hand/drbd/copies.h"
 
 #define WIPED_BYTES (1U << 20) /* partition tables and the signatures that drbdmeta looks for */
 #define SUPERBLOCK_SIZE 4096
 #define MAGIC_OFFSET 60 /* the same in the metadata of DRBD 8 and 9 */
 
-/* The arguments that LVM needs, from the path /dev/GROUP/NAME. */
-struct volume_words {
-	char group[DEVICE_PATH_MAX + 1], size[24];
-	const char *name;
-};
-
-static struct volume_words words_for(const struct resource *resource, uint64_t size)
+const struct backing_kind *backing_kind_of(const struct resource *resource)
 {
-	struct volume_words words;
-	const char *group = resource->own->backing + strlen("/dev/");
-	const char *slash = resource->row.adopted ? NULL : strchr(group, '/');
-	if (slash == NULL || group[0] == '-' || !volume_name_legal(slash + 1))
+	return source_is_zvol(resource->own->backing) ? &zvol_backing : &logical_backing;
+}
+
+static const struct backing_kind *kind_to_change(const struct resource *resource)
+{
+	if (resource->row.adopted)
 		refuse("essaim did not create the disk of '%s'", resource->row.name);
-	words.name = slash + 1;
-	say(words.group, sizeof words.group, "%.*s", (int)(slash - group), group);
-	say(words.size, sizeof words.size, "%llub", (unsigned long long)drbd_backing_size(size));
-	return words;
-}
-
-/* The output of lvs, with a path for each volume that has the tag. The caller frees it. */
-static char *tagged_volumes(const struct resource *resource)
-{
-	char tag[VOLUME_TAG_MAX + 2];
-	say(tag, sizeof tag, "@%s", resource->own->tag);
-	return allocated(strdup(
-	    run(WORDS("lvm", "lvs", "--noheadings", "--nameprefixes", "-o", "lv_path", tag))));
-}
-
-static const char *next_path(char **text)
-{
-	static const char key[] = "LVM2_LV_PATH='";
-	*text = *text == NULL ? NULL : strstr(*text, key);
-	if (*text == NULL)
-		return NULL;
-	*text += strlen(key);
-	return strsep(text, "'");
+	return backing_kind_of(resource);
 }
 
 bool backing_exists(const struct resource *resource)
 {
-	char *text = tagged_volumes(resource), *rest = text;
+	char *text = backing_kind_of(resource)->tagged(resource), *rest = text;
 	bool found = false;
-	for (const char *path; (path = next_path(&rest)) != NULL;)
-		found |= strcmp(path, resource->own->backing) == 0;
+	for (const char *path; (path = strsep(&rest, "\n")) != NULL;)
+		found |= path[0] != '\0' && strcmp(path, resource->own->backing) == 0;
 	free(text);
 	return found;
-}
-
-static void require_free(const struct resource *resource, const char *group, uint64_t needed)
-{
-	static const char key[] = "LVM2_VG_FREE='";
-	char has[SIZE_SAID], needs[SIZE_SAID];
-	if (resource->own->pool[0] != '\0')
-		return;
-	const char *field = strstr(run(WORDS("lvm", "vgs", "--noheadings", "--nameprefixes",
-	                                     "--units", "b", "-o", "vg_free", group)),
-	                           key);
-	uint64_t available = field == NULL ? 0 : strtoull(field + strlen(key), NULL, 10);
-	if (available < needed)
-		refuse(
-		    "not enough space: the volume group '%s' has %s free, and %s are needed with "
-		    "DRBD's metadata: vgextend %s DEVICE, or essaim help volume shrink",
-		    group, size_say(available, false, has), size_say(needed, true, needs), group);
-}
-
-/* As after a reinstallation that kept the data disk. */
-static void refuse_second_copy(const struct resource *resource)
-{
-	char *text = tagged_volumes(resource), *rest = text;
-	const char *path = next_path(&rest);
-	if (path != NULL && !resource_state(resource->row.name).exists)
-		refuse("the volume group has no space left beside this host's earlier copy %s; "
-		       "reuse that with 'essaim drbd reclaim', or delete it: lvremove %s",
-		       path, path);
-	free(text);
-}
-
-static void create_volume(const struct resource *resource)
-{
-	struct volume_words words = words_for(resource, resource->row.size);
-	const struct lvm_create create = {
-	    .group = words.group,
-	    .name = words.name,
-	    .pool = resource->own->pool[0] != '\0' ? resource->own->pool : NULL,
-	    .bytes = drbd_backing_size(resource->row.size),
-	    .tag = resource->own->tag};
-	bool created;
-	char reason[512];
-	say(reason, sizeof reason, "%s", run_try(lvcreate_words("lvm", &create), &created));
-	if (created)
-		return;
-	if (!backing_exists(resource)) {
-		if (strstr(reason, "nsufficient free") != NULL)
-			refuse_second_copy(resource);
-		require_free(resource, words.group, drbd_backing_size(resource->row.size));
-		fail("'lvcreate' failed: %s", reason);
-	}
-	run(WORDS("lvm", "lvchange", "--yes", "-ay", "-K", resource->own->backing));
 }
 
 static uint64_t superblock_offset(int fd)
@@ -123,7 +45,7 @@ static uint64_t superblock_offset(int fd)
 }
 
 /* O_EXCL fails while DRBD has the volume attached, so this never writes beneath DRBD. */
-static bool wipe(const char *path, bool also_start)
+bool backing_wipe(const char *path, bool also_start)
 {
 	int fd = open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
 	if (fd < 0)
@@ -139,7 +61,7 @@ static void initialize(const struct resource *resource, bool blank)
 {
 	const char *path = resource->own->backing;
 	bool nine = module_version() == 9;
-	if (!wipe(path, blank))
+	if (!backing_wipe(path, blank))
 		fail("cannot initialize %s: %s", path, strerror(errno));
 	/* The copy that a replacement supersedes may still be attached under the minor. */
 	const char *minor = resource->row.phase == DRBD_BUILDING ? resource->minor : "-";
@@ -149,40 +71,28 @@ static void initialize(const struct resource *resource, bool blank)
 
 void backing_create(const struct resource *resource)
 {
-	create_volume(resource);
+	kind_to_change(resource)->create(resource);
 	initialize(resource, true);
 }
 
 void backing_clone(const struct resource *resource, const char *origin)
 {
-	struct volume_words words = words_for(resource, resource->row.size);
-	struct lvm_name from;
-	if (!lvm_name_from_path(origin, &from) || strcmp(from.group, words.group) != 0)
-		refuse("%s is not in the volume group '%s'", origin, words.group);
-	const struct lvm_create create = {.group = words.group,
-	                                  .name = words.name,
-	                                  .origin = from.volume,
-	                                  .thin = true,
-	                                  .writable = true,
-	                                  .tag = resource->own->tag};
-	run(lvcreate_words("lvm", &create));
-	resource_activate(resource);
+	kind_to_change(resource)->clone(resource, origin);
 	initialize(resource, false);
 }
 
 void backing_remove(const struct resource *resource, enum backing_choice which)
 {
-	words_for(resource, 0);
-	char *text = tagged_volumes(resource), *rest = text;
-	for (const char *path; (path = next_path(&rest)) != NULL;) {
+	const struct backing_kind *kind = kind_to_change(resource);
+	char *text = kind->tagged(resource), *rest = text;
+	for (const char *path; (path = strsep(&rest, "\n")) != NULL;) {
 		bool current = strcmp(path, resource->own->backing) == 0;
-		if (!(which & (current ? BACKING_CURRENT : BACKING_EARLIER)))
-			continue;
-		/* Another volume may later grow to end here. A broken disk is removed anyway. */
-		wipe(path, false);
-		run(WORDS("lvm", "lvremove", "--yes", path));
+		if (path[0] != '\0' && (which & (current ? BACKING_CURRENT : BACKING_EARLIER)))
+			kind->remove(resource, path);
 	}
 	free(text);
+	if (kind->remove_leftovers != NULL)
+		kind->remove_leftovers(resource);
 }
 
 static uint64_t present_bytes(const struct resource *resource)
@@ -208,20 +118,18 @@ bool backing_is_too_small(const struct resource *resource, uint64_t size)
 
 void backing_require_room(const struct resource *resource, uint64_t size)
 {
-	struct volume_words words = words_for(resource, size);
-	require_free(resource, words.group, missing_bytes(resource, size));
-	thin_require_room(resource, missing_bytes(resource, size), 0);
+	kind_to_change(resource)->require_growth(resource, missing_bytes(resource, size));
 }
 
 void backing_extend(const struct resource *resource, uint64_t size)
 {
-	struct volume_words words = words_for(resource, size);
+	const struct backing_kind *kind = kind_to_change(resource);
 	if (missing_bytes(resource, size) == 0)
 		return;
 	/* Until DRBD has moved its metadata, only the size noted here finds it after a crash. */
 	if (backing_ends_with_metadata(resource))
 		backing_note_size(resource);
-	run(WORDS("lvm", "lvextend", "-L", words.size, resource->own->backing));
+	kind->extend(resource, drbd_backing_size(size));
 }
 
 static bool size_is_noted(const struct resource *resource)

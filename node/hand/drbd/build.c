@@ -66,8 +66,8 @@ int create_empty_copy(const struct resource *resource, char **arguments)
 	if (resource->row.phase != DRBD_BUILDING)
 		return DRBD_EXIT_DONE;
 	notes_remove_all(resource->row.name);
-	if (!resource->peer->missing && !thin_pool_zeroes(resource))
-		thin_require_room(resource, resource->row.size, 0);
+	if (!resource->peer->missing && !backing_kind_of(resource)->starts_zeroed(resource))
+		backing_kind_of(resource)->require_room(resource, resource->row.size, 0);
 	return DRBD_EXIT_DONE;
 }
 
@@ -197,7 +197,8 @@ static int may_serve(const struct resource *resource, char **arguments)
 		fail_with(CAUSE_EXIT(CAUSE_IN_USE),
 		          "the other copy is still in use as Primary: essaim drbd show %s", name);
 	bad_sector_refuse_resync(resource);
-	printf("allocated=%llu\n", (unsigned long long)thin_allocated(resource));
+	printf("allocated=%llu\n",
+	       (unsigned long long)backing_kind_of(resource)->allocated(resource));
 	return DRBD_EXIT_DONE;
 }
 
@@ -209,7 +210,8 @@ static int create_replacement(const struct resource *resource, char **arguments)
 			return DRBD_EXIT_DONE;
 	}
 	create_empty_copy(resource, arguments);
-	thin_require_room(resource, resource->row.size, number_argument(arguments[0]));
+	backing_kind_of(resource)->require_room(resource, resource->row.size,
+	                                        number_argument(arguments[0]));
 	return DRBD_EXIT_DONE;
 }
 

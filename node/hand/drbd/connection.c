@@ -50,7 +50,7 @@ static void apply_new_options(const struct resource *resource)
 	bool has_disk; /* Otherwise the next attachment takes the option from the file. */
 	char granularity[48];
 	say(granularity, sizeof granularity, "--rs-discard-granularity=%llu",
-	    (unsigned long long)thin_prepare_resync(resource));
+	    (unsigned long long)backing_kind_of(resource)->prepare_resync(resource));
 	run(WORDS("drbdsetup", "resource-options", resource->row.name,
 	          "--on-no-data-accessible=suspend-io"));
 	run_try(WORDS("drbdsetup", "disk-options", resource->minor,

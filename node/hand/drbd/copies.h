@@ -5,7 +5,7 @@
 #define ESSAIM_DRBD_COPIES_H
 
 #include "actions/drbd/drbd_fence.h"
-#include "node/hand/drbd/drbd_helper.h"
+#include "node/hand/drbd/backing_kind.h"
 
 /* ---- survey.c ---- */
 
@@ -14,7 +14,7 @@ bool host_has_address(const char *address);
 /* Refuses if this host uses the resource's name, minor or port for something else. */
 void refuse_conflicts(const struct resource *resource);
 
-/* ---- backing.c: the logical volume beneath a copy ---- */
+/* ---- backing.c: the volume beneath a copy ---- */
 
 enum backing_choice { BACKING_CURRENT = 1, BACKING_EARLIER = 2, BACKING_ALL = 3 };
 
@@ -22,6 +22,8 @@ enum backing_choice { BACKING_CURRENT = 1, BACKING_EARLIER = 2, BACKING_ALL = 3 
 void backing_create(const struct resource *resource);
 /* The same as a thin snapshot of `origin`, whose data stays. */
 void backing_clone(const struct resource *resource, const char *origin);
+/* Overwrites the metadata, and perhaps the signatures at the start, with zeros. */
+bool backing_wipe(const char *path, bool also_start);
 /* Removes only volumes with the row's tag. */
 void backing_remove(const struct resource *resource, enum backing_choice which);
 /* Refuses unless the volume can grow to hold `size` bytes of data. */
@@ -41,18 +43,16 @@ bool backing_is_too_small(const struct resource *resource, uint64_t size);
 
 /* ---- thin.c ---- */
 
-/* Lets a resync discard zeros where that is safe. Returns DRBD's rs-discard-granularity, or 0. */
+/* These four belong to `logical_backing`. */
 uint64_t thin_prepare_resync(const struct resource *resource);
 bool thin_pool_zeroes(const struct resource *resource);
+uint64_t thin_allocated(const struct resource *resource);
+void thin_require_room(const struct resource *resource, uint64_t size, uint64_t data);
 /* Whether a first write to a chunk leaves old data of the pool around it, which differs between the
  * hosts. */
 bool thin_exposes_old_data(const struct resource *resource);
 /* Allocates the whole of a blank copy. */
 void thin_fill_with_zeros(const struct resource *resource);
-/* The whole size if the volume is not thin. */
-uint64_t thin_allocated(const struct resource *resource);
-/* Refuses unless a pool can take the resync of `size` bytes, of which `data` are allocated. */
-void thin_require_room(const struct resource *resource, uint64_t size, uint64_t data);
 
 /* ---- saved_blocks.c ---- */
 

@@ -58,8 +58,8 @@ extern const struct helper_word saved_words[];
 /* Prints one line on stderr and exits with DRBD_EXIT_FAILED. Use refuse if nothing has changed. */
 #define fail(...) fail_with(DRBD_EXIT_FAILED, __VA_ARGS__)
 /*
- * Runs a system tool, as in WORDS("drbdadm", "up", name); "lvm" and "virt" are our helpers. Returns
- * stdout and stderr together, valid until the next tool runs.
+ * Runs a system tool, as in WORDS("drbdadm", "up", name); "lvm", "virt" and "copy" are ours.
+ * Returns stdout and stderr together, valid until the next tool runs.
  */
 const char *run_try(const char *const *words, bool *out_succeeded);
 /* The same, but fails with the tool's message. */

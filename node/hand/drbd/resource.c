@@ -101,7 +101,7 @@ static void print_disk(FILE *out, const struct resource *resource, uint64_t size
 	      "\t\tc-max-rate 4000M;\n",
 	      out);
 	print_fencing(out, &resource->row, 8);
-	uint64_t granularity = thin_prepare_resync(resource);
+	uint64_t granularity = backing_kind_of(resource)->prepare_resync(resource);
 	if (granularity != 0)
 		fprintf(out, "\t\trs-discard-granularity %llu;\n", (unsigned long long)granularity);
 	if (size != 0)
@@ -277,19 +277,10 @@ void resource_link(const struct resource *resource)
 
 /* ---- up and down ---- */
 
-static const char *try_activate(const struct resource *resource, bool *out_succeeded)
-{
-	const char *backing = resource->own->backing;
-	*out_succeeded = backing[0] == '\0' || access(backing, F_OK) == 0;
-	return *out_succeeded ? ""
-	                      : run_try(WORDS("lvm", "activate-backing", backing), out_succeeded);
-}
-
 void resource_activate(const struct resource *resource)
 {
-	bool active;
-	const char *reason = try_activate(resource, &active);
-	if (!active)
+	const char *reason = backing_kind_of(resource)->activate(resource->own->backing);
+	if (reason != NULL)
 		refuse("cannot activate %s: %s", resource->own->backing, reason);
 }
 
@@ -303,7 +294,7 @@ void resource_connect(const struct resource *resource, bool shared)
 	bad_sector_refuse_resync(resource);
 	if (resource->row.least_size != 0 &&
 	    backing_is_too_small(resource, resource->row.least_size))
-		refuse("this copy must first grow, and needs room for that: vgs");
+		refuse("this copy must first grow, and needs room for that: essaim storage list");
 	if (resource->own->address[0] != '\0' && !host_has_address(resource->own->address))
 		refuse("no interface has the address %s", resource->own->address);
 	if (nine)
@@ -419,9 +410,8 @@ void resource_up(const struct resource *resource)
 		refuse("cannot lock " FOLDER ": %s", strerror(errno));
 	bool exists =
 	    access(resource->device, F_OK) == 0 && resource_state(resource->row.name).exists;
-	bool active;
 	if (!exists)
-		try_activate(resource, &active);
+		backing_kind_of(resource)->activate(resource->own->backing);
 	resource_file_write(resource);
 	/* A failure must not keep a guest from starting. Each later call tries again. */
 	if (resource->row.phase == DRBD_READY)

@@ -30,7 +30,7 @@ const char *helper_folder(void)
 static void locate(const char *tool, char out[PATH_MAX])
 {
 	static const char *const folders[] = {"/usr/sbin", "/sbin", "/usr/bin", "/bin"};
-	if (strcmp(tool, "lvm") == 0 || strcmp(tool, "virt") == 0) {
+	if (strcmp(tool, "lvm") == 0 || strcmp(tool, "virt") == 0 || strcmp(tool, "copy") == 0) {
 		say(out, PATH_MAX, "%s/essaim-%s", helper_folder(), tool);
 		return;
 	}

@@ -85,6 +85,7 @@ void snapshot_follow(const json_t *request, const struct disk_list *list)
 	peer_send(NULL);
 	json_t *firmware = peer_receive(PEER_PATIENCE_S);
 	replicas_require_sync(replicas, true);
+	targets_publish(list);
 	keep_firmware(list, firmware);
 	peer_send(NULL);
 	json_decref(firmware);

@@ -15,7 +15,13 @@ bool pool_is_tag(const char *name)
 	int end = 0, hash = 0;
 	sscanf(name, "essaim-%*[0-9]-%n%*[0-9a-f]%n", &hash, &end);
 	return end - hash == TAG_HASH_DIGITS &&
-	       name[(size_t)end + strspn(name + end, ".0123456789")] == '\0';
+	       name[(size_t)end + strspn(name + end, ".-0123456789")] == '\0';
+}
+
+void pool_place_of(const char *source, char out[DISK_KEPT_PATH_SIZE])
+{
+	folder_of(source, out);
+	out[strlen(out) - 1] = '\0';
 }
 
 struct pool_volume pool_require(const char *source, const char *tag)
@@ -89,8 +95,7 @@ static void activate(const struct disk_end *end, bool anew)
 static struct space space(const struct disk_end *end)
 {
 	char place[DISK_KEPT_PATH_SIZE];
-	folder_of(end->path, place);
-	place[strlen(place) - 1] = '\0';
+	pool_place_of(end->path, place);
 	return pool_kind_of(end->path)->space(place);
 }
 
@@ -150,7 +155,7 @@ static void find(const struct new_disk *t, char out[DISK_KEPT_PATH_SIZE])
 
 static void discard(const struct new_disk *t)
 {
-	char staged[DISK_KEPT_PATH_SIZE];
+	char staged[DISK_KEPT_PATH_SIZE], place[DISK_KEPT_PATH_SIZE];
 	staged_name(t, staged);
 	if (t->disk->adopts) {
 		if (is_published(t))
@@ -163,8 +168,12 @@ static void discard(const struct new_disk *t)
 		kind_of(t)->require_unused(t->end->path);
 		kind_of(t)->remove(t->end->path);
 	}
-	if (t->disk->shares)
+	if (t->disk->shares && t->disk->from.kind == DISK_POOLED) {
 		kind_of(t)->drop_snapshot(t->disk->from.path, t->tag);
+	} else if (t->disk->shares) { /* The list names a DRBD volume, and not the zvol beneath. */
+		pool_place_of(t->end->path, place);
+		zvol_drop_snapshots(place, t->tag);
+	}
 }
 
 static struct sharing prepare_sharing(const struct new_disk *t)

@@ -17,6 +17,7 @@
  *     verify PLACE    tries the access on stdin (actions/storage/ceph.h), and checks its rights
  *     configure       stores {POOL: ACCESS, ...} from stdin, and defines libvirt's secrets.
  *                     It prints the UUIDs whose state this host has copied into a pool.
+ *     backing ...     see zvol_backing.c
  *     owns DEVICE     for udev: succeeds if that zvol has a tag
  */
 #ifndef ESSAIM_HAND_POOL_H
@@ -74,15 +75,18 @@ static inline const struct pool_kind *pool_kind_of(const char *source)
 
 /* Whether it has the form of an operation's tag, as the snapshots that essaim takes have. */
 bool pool_is_tag(const char *name);
+/* What precedes "/NAME". */
+void pool_place_of(const char *source, char out[DISK_KEPT_PATH_SIZE]);
 /* Fails unless it exists, and has that tag if `tag` is not empty. */
 struct pool_volume pool_require(const char *source, const char *tag);
 void pool_require_deletable(const char *source);
 /* Checks a source, and sets its sizes. */
 void pool_inspect(const struct disk_list *list, struct disk_copy *disk);
 
-/* ---- pool_words.c ---- */
+/* ---- pool_words.c, zvol_backing.c ---- */
 
 int pool_main(char **words);
+int zvol_backing_main(char **words);
 
 /* ---- rbd.c, zvol.c ---- */
 
@@ -90,5 +94,11 @@ int pool_main(char **words);
 void rbd_check(int error);
 void rbd_verify(const char *place);
 bool zvol_has_tag(const char *device);
+void zvol_require_working_pool(const char *place);
+void zvol_print_tagged(const char *place, const char *tag);
+/* Overrides sync=disabled, with which a power cut makes DRBD forget which blocks differ. */
+void zvol_honor_flushes(const char *source);
+/* As `drop_snapshot`, for whichever zvol has it. */
+void zvol_drop_snapshots(const char *place, const char *tag);
 
 #endif

@@ -217,6 +217,8 @@ int pool_main(char **words)
 	bool configures = strcmp(words[0], "configure") == 0;
 	if (words[1] != NULL && strcmp(words[0], "owns") == 0)
 		return zvol_has_tag(words[1]) ? FILE_DONE : FILE_FAILED;
+	if (words[1] != NULL && strcmp(words[0], "backing") == 0)
+		return zvol_backing_main(words + 1);
 	if (!configures &&
 	    (words[1] == NULL || !(source_is_zvol(words[1]) || ceph_image_parse(words[1], &image))))
 		fail_with(FILE_USAGE, USAGE);

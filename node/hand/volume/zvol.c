@@ -20,7 +20,6 @@
 #define ZFS "/sbin/zfs"
 #define ZPOOL "/sbin/zpool"
 #define TAG_PROPERTY "essaim:tag"
-#define BLOCK_SIZE "16384"
 #define WORD_SIZE (DISK_KEPT_PATH_SIZE + VOLUME_TAG_MAX + 2)
 #define ROUNDING ((uint64_t)128 << 10) /* the largest block size of an adopted zvol */
 #define POLL_US 50000
@@ -100,21 +99,41 @@ static void print_volumes(const char *place)
 	puts("listed yes");
 }
 
-/* `zfs` may hang on a suspended pool, so `zpool` is asked first. */
-static int probe(const char *place)
+/* `zfs` may hang on a suspended pool, so `zpool` is asked first. Returns "HEALTH\tGUID". */
+static char *pool_state(const char *place)
 {
 	char pool[ZVOL_NAME_SIZE];
 	say(pool, sizeof pool, "%.*s", (int)strcspn(DATASET(place), "/"), DATASET(place));
+	if (!attempt(WORDS(ZPOOL, "list", "-Hp", "-o", "health,guid", pool)))
+		fail_with(complains_of("no such pool") ? FILE_MISSING : FILE_FAILED, "%s",
+		          complaint);
+	return output;
+}
+
+static bool is_working(const char *health)
+{
+	return strcmp(health, "ONLINE") == 0 || strcmp(health, "DEGRADED") == 0;
+}
+
+void zvol_require_working_pool(const char *place)
+{
+	if (access(ZPOOL, X_OK) != 0)
+		fail("this host has no zpool command: apt install zfsutils-linux");
+	char *text = pool_state(place);
+	const char *health = next_field(&text);
+	if (!is_working(health))
+		fail("the pool of '%s' is %s: zpool status", DATASET(place), health);
+}
+
+static int probe(const char *place)
+{
 	if (access(ZPOOL, X_OK) != 0) {
 		puts("mounted no\nhealth " DIR_NO_TOOL);
 		return FILE_DONE;
 	}
-	if (!attempt(WORDS(ZPOOL, "list", "-Hp", "-o", "health,guid", pool)))
-		fail_with(complains_of("no such pool") ? FILE_MISSING : FILE_FAILED, "%s",
-		          complaint);
-	char *text = output;
+	char *text = pool_state(place);
 	const char *health = next_field(&text);
-	bool works = strcmp(health, "ONLINE") == 0 || strcmp(health, "DEGRADED") == 0;
+	bool works = is_working(health);
 	printf("health %s\nmarker %s\nmounted %s\n", health, next_field(&text),
 	       works ? "yes" : "no");
 	if (!works)
@@ -143,8 +162,7 @@ static struct pool_volume look(const char *source)
 		say(volume.tag, sizeof volume.tag, "%s", next_field(&text));
 		return volume;
 	}
-	folder_of(source, parent);
-	parent[strlen(parent) - 1] = '\0';
+	pool_place_of(source, parent);
 	if (!complains_of("does not exist") || !attempt(WORDS(ZFS, "list", DATASET(parent))))
 		fail_with(LVM_NOT_RUN, "cannot examine %s (%s): zpool status", source, complaint);
 	return (struct pool_volume){0};
@@ -160,6 +178,17 @@ bool zvol_has_tag(const char *device)
 {
 	char name[ZVOL_NAME_SIZE] = "";
 	return zvol_name_of(device, name) && attempt(TAG_QUERY(name)) && output[0] != '\0';
+}
+
+void zvol_print_tagged(const char *place, const char *tag)
+{
+	char *text = run(WORDS(ZFS, "get", "-H", "-d", "1", "-t", "volume", "-s", "local", "-o",
+	                       "name,value", TAG_PROPERTY, DATASET(place)));
+	while (text != NULL && *text != '\0') {
+		const char *name = next_field(&text);
+		if (strcmp(next_field(&text), tag) == 0)
+			printf(ZVOL_PREFIX "%s\n", name);
+	}
 }
 
 static void await(const char *source)
@@ -224,6 +253,12 @@ static void hide_contents(const char *source)
 		run(WORDS(ZFS, "set", "volmode=dev", DATASET(source)));
 }
 
+void zvol_honor_flushes(const char *source)
+{
+	if (strcmp(run(WORDS(ZFS, "list", "-H", "-o", "sync", DATASET(source))), "disabled\n") == 0)
+		run(WORDS(ZFS, "set", "sync=standard", DATASET(source)));
+}
+
 static unsigned long long rounded(uint64_t size_bytes, uint64_t unit)
 {
 	return (size_bytes + unit - 1) / unit * unit;
@@ -231,9 +266,10 @@ static unsigned long long rounded(uint64_t size_bytes, uint64_t unit)
 
 static void create(const char *source, uint64_t size_bytes, const char *tag)
 {
-	char size[24], word[WORD_SIZE];
-	say(size, sizeof size, "%llu", rounded(size_bytes, strtoull(BLOCK_SIZE, NULL, 10)));
-	run(WORDS(ZFS, "create", "-s", "-V", size, "-b", BLOCK_SIZE, "-o", "volmode=dev", "-o",
+	char size[24], block[24], word[WORD_SIZE];
+	say(size, sizeof size, "%llu", rounded(size_bytes, ZVOL_BLOCK_BYTES));
+	say(block, sizeof block, "%d", ZVOL_BLOCK_BYTES);
+	run(WORDS(ZFS, "create", "-s", "-V", size, "-b", block, "-o", "volmode=dev", "-o",
 	          tag_word(tag, word), DATASET(source)));
 }
 
@@ -280,6 +316,19 @@ static void drop_snapshot(const char *source, const char *tag)
 	if (!attempt(WORDS(ZFS, "destroy", "-d", snapshot_name(source, tag, name))) &&
 	    !complains_of("could not find any snapshots") && !complains_of("does not exist"))
 		fail("zfs destroy failed: %s", complaint);
+}
+
+void zvol_drop_snapshots(const char *place, const char *tag)
+{
+	char *lines = strdup(run(
+	    WORDS(ZFS, "list", "-H", "-d", "2", "-t", "snapshot", "-o", "name", DATASET(place))));
+	if (lines == NULL)
+		fail("out of memory");
+	for (char *text = lines, *name; (name = strsep(&text, "\n")) != NULL;) {
+		if (is_ours(name) && strcmp(strchr(name, '@') + 1, tag) == 0)
+			run(WORDS(ZFS, "destroy", "-d", name));
+	}
+	free(lines);
 }
 
 /* The clone of its newest snapshot takes over all of them. Then nothing depends on the volume. */

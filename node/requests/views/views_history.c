@@ -43,6 +43,15 @@ static const json_t *missing_on(const struct history *h, node_id node)
 	           : NULL;
 }
 
+static enum copy_presence find_in_answers(const void *history, node_id host,
+                                          const struct disk_end *copy)
+{
+	const json_t *missing = missing_on(history, host);
+	if (copy->kind != DISK_POOLED || missing == NULL)
+		return COPY_UNKNOWN;
+	return lists_text(missing, copy->path) ? COPY_ABSENT : COPY_PRESENT;
+}
+
 static bool has_files(void)
 {
 	char path[DISK_KEPT_PATH_SIZE];
@@ -129,6 +138,7 @@ static json_t *state_json(const struct history *h)
 	struct engine_member host;
 	json_t *disks = json_array();
 	json_int_t age = h->now_wall / SECOND - (json_int_t)record.kept_at_seconds;
+	snapshot_reduce_to_holder(&record, find_in_answers, h);
 	bool firmware_dropped = snapshot_drop_lost(view, h->now_wall, &record);
 	bool firmware_missing = firmware_is_missing(h),
 	     has_state = state_of_record(view, &record, &state);

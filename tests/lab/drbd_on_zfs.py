@@ -1,0 +1,125 @@
+"""DRBD on zvols. Each host has a ZFS pool on a disk that loses its unflushed writes at a power cut."""
+from typing import Any
+
+import soak_guest
+from case import case
+from machine import Machine
+from mirror_site import NETWORK
+from pool_hosts import DATASET, ZVOLS, add_zfs
+from site_of import expect, wait_for
+from snapshot_checks import on_both_hosts, snapshots
+from snapshots_real import (MIB, await_rest, backing_of, create_replicated, delete, disk_of, install_cutters, on_drbd,
+                            overwrite, resource_of, revert, revert_under_cuts, snapshot_under_cuts, survives_a_failover)
+from soak_faults import power_cut
+from soak_site import HOSTS, WITNESS, SoakSite
+from takeover_real import TPM, FastGuest
+
+NEEDS_WHOLE_IMAGE = True
+# With sync=disabled, a power cut would lose writes that DRBD takes for durable.
+AT_BOOT = """set -e; zfs set sync=disabled tank; echo zfs >/etc/modules-load.d/zfs.conf
+systemctl -q enable zfs-import-cache.service zfs-import.target zfs.target"""
+
+
+class ZfsSoakSite(SoakSite):
+    disk_mib = 400
+    pool_options = f"--type zfs --pool {DATASET}"
+    pool_folder = ZVOLS
+
+    def create_pool(self, host: Machine) -> None:
+        add_zfs(host, "/dev/vdb")
+        host.sh(AT_BOOT, limit=120)
+
+    def remove_volume(self, host: str, path: str) -> None:
+        self[host].sh(f"zfs destroy {dataset_of(path)}", limit=120)
+
+    def datasets(self, host: str) -> list[str]:
+        return str(self[host].sh(f"zfs list -Hr -t all -o name {DATASET}", limit=120)).split()[1:]
+
+
+def dataset_of(path: str) -> str:
+    return path.removeprefix("/dev/zvol/")
+
+
+def own_dataset(site: ZfsSoakSite, host: str) -> str:
+    return dataset_of(site[host].sh(f"echo {backing_of(site, 'two')}").strip())
+
+
+def grows_and_stays_thin(site: ZfsSoakSite, data: bytes) -> None:
+    site.order(f"volume extend {disk_of(site, 'two').removeprefix('/dev/essaim/')} +60M")
+    await_rest(site)
+    site.order("drbd replace mirror --node b --with b")
+    await_rest(site)
+    expect(on_both_hosts(site, backing_of(site, "two"), MIB + 60) == data + bytes(60 << 20), "both have the new size")
+    for host in HOSTS:
+        used = int(site[host].sh(f"zfs list -Hp -o logicalreferenced {own_dataset(site, host)}"))
+        expect(used < 8 << 20, f"the copy on {host} has stayed thin: {used}")
+
+
+def reverts_on_the_other_host(site: ZfsSoakSite, data: bytes) -> None:
+    site.order("vm snapshot two good")
+    site.remove_volume("a", snapshots(site, "two")["good"]["disks"][0]["path"])
+    state = snapshots(site, "two")["good"]
+    expect(state["whole"] and state["node"] == "b" and "peer" not in state, f"only b has the snapshot: {state}")
+    overwrite(site, "two")
+    revert(site, "two")
+    expect(on_both_hosts(site, backing_of(site, "two", "b"), MIB) == data, "it is back on both hosts")
+    site.order("vm remove-snapshot two good")
+    site.order("vm migrate two --to a")
+
+
+def survives_a_late_import(site: ZfsSoakSite) -> None:
+    site["b"].sh("systemctl -q disable zfs-import-cache.service; sync")
+    with power_cut(site, ["b"], ""):
+        pass
+    name = resource_of(site, "two")
+    wait_for(lambda: site["b"].answers() and "Diskless/UpToDate" in site["b"].try_(f"drbdadm dstate {name}")[1],
+             "b runs without its pool", 400, 3)
+    site.refused(WITNESS, "volume create mirror/more 4M --timeout 60s", "tank")
+    data = overwrite(site, "two")
+    site["b"].sh("zpool import tank", limit=120)
+    await_rest(site)
+    expect(on_both_hosts(site, backing_of(site, "two"), MIB) == data, "b has caught up")
+
+
+def leaves_nothing(site: ZfsSoakSite) -> None:
+    foreign = f"{own_dataset(site, 'b')}@nightly"
+    site["b"].sh(f"zfs snapshot {foreign}")
+    site.order("vm delete two --confirm two")
+    site.refused(WITNESS, "volume confirm two --timeout 60s", "snapshots that essaim did not take")
+    site["b"].sh(f"zfs destroy {foreign}")
+    site.order("volume confirm two")
+    for host in HOSTS:
+        expect(not site.datasets(host), f"nothing is left on {host}: {site.datasets(host)}")
+
+
+@case("drbd on zfs: volumes are cloned, extended, replaced and removed, and wait for a late pool", lasts=1300)
+def stopped_guests(new_site: Any) -> None:
+    site = new_site(ZfsSoakSite)
+    site.install()
+    site.refused(WITNESS, f"drbd create r0 --legacy-stack --nodes a,b --on thin --size 16M --network {NETWORK}",
+                 "lacks the capability 'logical-volumes'")
+    on_drbd(site)
+    for guest in ("new", "old", "plain"):
+        delete(site, guest)
+    data = overwrite(site, "two")
+    reverts_on_the_other_host(site, data)
+    grows_and_stays_thin(site, data)
+    survives_a_late_import(site)
+    leaves_nothing(site)
+
+
+@case("drbd on zfs: a writing machine fails over, and power cuts in snapshots leave equal copies", lasts=1500)
+def power_cuts(new_site: Any) -> None:
+    site = new_site(ZfsSoakSite)
+    site.definition = soak_guest.DEFINITION.replace("<serial", f"{TPM}<serial")
+    site.install()
+    guest = FastGuest(site)
+    with power_cut(site, ["a"], ""):
+        guest.next_write("b")
+    guest.check_data()
+    site.order("vm migrate web --to a")
+    guest.await_health()
+    survives_a_failover(guest)
+    install_cutters(site)
+    revert_under_cuts(site, create_replicated(site), (("b", "create-clone"),))
+    snapshot_under_cuts(site)
