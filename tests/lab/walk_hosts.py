@@ -1,4 +1,4 @@
-"""The hosts of the random walk: two whole Debians with libvirt, a thin pool, DRBD, restic and a common NFS folder.
+"""The hosts of the random walk: two whole Debians with libvirt, thin LVM or ZFS, DRBD, restic and NFS.
 
 They get the programs of ESSAIM_BUILD with the packages' units, so that a replay needs no package build.
 """
@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from mirror_site import NETWORK
+from pool_hosts import DATASET, add_zfs
 from site_of import wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -17,9 +18,9 @@ BUILD = Path(os.environ.get("ESSAIM_BUILD", ROOT / "build"))
 NODES = {"n1": "a", "n2": "b"}
 COMMON = "/srv/walk"
 # With extents of 1 MiB, LVM does not round the walk's sizes.
+THIN_POOL = "vgcreate -q -s 1M vg0 /dev/vdb && lvcreate -q -y -L 400M -Zy -T vg0/pool"
 PREPARE = f"""set -e; tar -xmC / --no-same-owner; systemd-sysusers; modprobe -a drbd dm-thin-pool; mkdir -p {COMMON}
 echo 'devices {{ global_filter = [ "a|^/dev/vdb$|", "r|.*|" ] }}' >/etc/lvm/lvmlocal.conf
-vgcreate -q -s 1M vg0 /dev/vdb; lvcreate -q -y -L 400M -Zy -T vg0/pool
 systemctl daemon-reload; systemctl start libvirtd virtlogd.socket essaimd
 systemctl set-property --runtime machine.slice CPUWeight=10; virsh -c qemu:///system capabilities >/dev/null"""
 EXPORT = f"""set -e; echo '{COMMON} 10.9.0.2(rw,fsid=0,no_root_squash,no_subtree_check)' >/etc/exports
@@ -30,7 +31,8 @@ def programs() -> bytes:
     files = {"usr/bin/essaim": BUILD / "node/essaim", "usr/sbin/essaimd": BUILD / "node/essaimd",
              "usr/bin/restic": Path(shutil.which("restic") or "/usr/bin/restic"),
              "usr/lib/sysusers.d/essaim.conf": ROOT / "debian/essaim.sysusers",
-             "etc/libvirt/hooks/qemu.d/essaim": ROOT / "etc/libvirt-hook"}
+             "etc/libvirt/hooks/qemu.d/essaim": ROOT / "etc/libvirt-hook",
+             "etc/udev/rules.d/59-essaim-zvol.rules": ROOT / "etc/59-essaim-zvol.rules"}
     helpers = [*BUILD.glob("node/hand/essaim-*"), ROOT / "debian/essaim-maintain"]
     files |= {f"usr/libexec/essaim/{path.name}": path for path in helpers if path.is_file() and "lxc" not in path.name}
     files |= {f"etc/systemd/system/{path.name.removeprefix('essaim.')}": path
@@ -42,16 +44,21 @@ def programs() -> bytes:
     return archive.getvalue()
 
 
-def prepare(host: Any) -> None:
+def prepare(host: Any, zfs: bool) -> None:
     host.put("/etc/essaim/essaim.conf", f"[node]\nname = n{host.number}\nlisten = 10.9.0.{host.number}:7800\n")
     host.sh(PREPARE, 600, programs())
+    if zfs:
+        add_zfs(host, "/dev/vdb")
+    else:
+        host.sh(THIN_POOL, 600)
 
 
-def form(site: Any) -> None:
+def form(site: Any, zfs: bool) -> None:
     site.essaim("a", "init n1 --profile default")
     site.essaim("b", f"join {site.address('a')} --token {site.essaim('a', 'token create')['token']}", 90)
     wait_for(site.whole, "both agree on a master")
-    site.essaim("a", "storage add ssd --type lvm-thin --vg vg0 --pool pool --timeout 2m", 300)
+    options = f"--type zfs --pool {DATASET}" if zfs else "--type lvm-thin --vg vg0 --pool pool"
+    site.essaim("a", f"storage add ssd {options} --timeout 2m", 300)
     site.essaim("a", f"storage add nas --type drbd --nodes n1,n2 --on ssd --network {NETWORK} --timeout 2m", 300)
 
 
@@ -60,9 +67,9 @@ def share(site: Any) -> None:
     site["b"].sh(f"mount -t nfs -o vers=4.2,noac,lookupcache=none 10.9.0.1:/ {COMMON}", 180)
 
 
-def start(new_site: Any) -> Any:
+def start(new_site: Any, zfs: bool = False) -> Any:
     site = new_site(count=2, whole="ab")
-    site.boot().at_once(prepare)
+    site.boot().at_once(lambda host: prepare(host, zfs))
     share(site)
-    form(site)
+    form(site, zfs)
     return site

@@ -24,6 +24,7 @@ from typing import Any, Iterator
 import stamps
 
 HERE = Path(__file__).parent
+ON_ZFS = os.path.exists("/sbin/zfs")
 
 
 def run(*words: str) -> bytes:
@@ -46,21 +47,32 @@ def list_volumes(header: bytes) -> dict[str, str]:
     return {f"/dev/vg0/{name}": key for name, key in rows if name != "pool"}
 
 
+@functools.cache
+def list_zvols() -> dict[str, str]:
+    """It is cached for one call. A snapshot of ZFS that no clone needs is listed too, and so shows as stray."""
+    rows = [line.split("\t") for line in
+            run("zfs", "list", "-Hp", "-t", "volume,snapshot", "-o", "name,guid,clones").decode().splitlines()]
+    zvols = {f"/dev/zvol/{name}": key for name, key, clones in rows if "@" not in name or clones in ("", "-")}
+    if any(not os.path.exists(path) for path in zvols):
+        run("udevadm", "settle")
+    return zvols
+
+
 def volumes() -> dict[str, str]:
     """The UUID for each path. The header of the physical volume has the checksum of LVM's metadata."""
-    return list_volumes(read_device("/dev/vdb", 8192))
+    return list_zvols() if ON_ZFS else list_volumes(read_device("/dev/vdb", 8192))
 
 
 def backing(path: str) -> str:
-    """The logical volume beneath a DRBD device. Empty for any other path."""
+    """The volume beneath a DRBD device. Empty for any other path."""
     minor = re.fullmatch(r"/dev/drbd(\d+)", os.path.realpath(path))
-    return next((name for name in volumes() if name.startswith(f"/dev/vg0/essaim-{minor[1]}-")), "") if minor else ""
+    return next((name for name in volumes() if f"/essaim-{minor[1]}-" in name), "") if minor else ""
 
 
 @contextlib.contextmanager
 def active(path: str) -> Iterator[None]:
     with contextlib.ExitStack() as undo:
-        if not os.path.exists(path) and path in volumes():
+        if not ON_ZFS and not os.path.exists(path) and path in volumes():
             run("lvchange", "-ay", "-K", path)
             undo.callback(run, "lvchange", "-an", path)
         yield
@@ -132,6 +144,7 @@ def request(method: str, path: str, body: Any) -> tuple[int, bytes]:
 def answer(pid: int) -> None:
     try:
         name, arguments = pickle.loads(Path(f"/proc/{pid}/fd/0").read_bytes())
+        list_zvols.cache_clear()
         result = globals()[name](*arguments)
     except Exception:
         result = OSError(traceback.format_exc())

@@ -1,4 +1,4 @@
-"""The site on the hosts of tests/lab/walk_hosts.py: `ssd` is a thin pool on each, and `nas` is DRBD on top of it."""
+"""The site on the hosts of tests/lab/walk_hosts.py: `ssd` is a thin pool or ZFS, and `nas` is DRBD on top of it."""
 import base64
 import hashlib
 import json
@@ -12,12 +12,13 @@ from typing import Any
 
 from access import Image, sees_uplinks
 from cluster import expect, wait_for
+from pool_hosts import ZVOLS
 from walk_hosts import COMMON, NODES
 
 HERE = Path(__file__).parent
 REPOSITORY = json.loads((HERE / "repository.json").read_text())
 PROBE, VAULT = "/run/walk", f"{COMMON}/vault"
-THIN, MIRROR = "/dev/vg0/", "/dev/essaim/nas/"
+MIRROR = "/dev/essaim/nas/"
 # A daemon creates these in the background, for UEFI variables and TPM state. The model has no rule for them.
 STATE_VOLUME = MIRROR + r"state-[-0-9a-f]{36}.*"
 LIMIT_S = 600
@@ -30,6 +31,7 @@ class LabSite:
     inputs = f"{COMMON}/inputs"
     devices: list[str] = []
     second_cluster = None
+    pool = "/dev/vg0/"
 
     def __init__(self, machines: Any) -> None:
         self.machines = machines
@@ -97,8 +99,11 @@ class LabSite:
 
     def run(self, node: str, *words: str) -> bool:
         if words[0] == "rm" and words[1].startswith("/dev/"):  # The walk does not take DRBD resources apart.
-            return words[1].startswith(THIN) and self.run(node, "lvremove", "-y", words[1])
+            return words[1].startswith(self.pool) and self.remove_volume(node, words[1])
         return self.host(node).try_(shlex.join(words), LIMIT_S)[0] == 0
+
+    def remove_volume(self, node: str, path: str) -> bool:
+        return self.run(node, "lvremove", "-y", path)
 
     def read(self, node: str, path: str) -> bytes:
         return self.call(node, "read", path)
@@ -116,7 +121,7 @@ class LabSite:
                 holder = "" if path.startswith((MIRROR, COMMON)) else node
                 first, second = (rows.get(path) for rows in found.values())
                 expect(holder or first == second, f"both hosts have the same {path}: {first}, {second}")
-                storage = "ssd" if path.startswith(THIN) else "nas" if path.startswith(MIRROR) else ""
+                storage = "ssd" if path.startswith(self.pool) else "nas" if path.startswith(MIRROR) else ""
                 images[holder, path] = Image(identity, holder, storage, path, *details)
                 self.identities[node, path] = self.identities[holder, path] = identity
         return list(images.values())
@@ -128,7 +133,7 @@ class LabSite:
         folder, _, name = path.rpartition("/")
         if path.startswith(MIRROR):
             return self.host("").sh(f"realpath {path}").strip()
-        if path.startswith(THIN):
+        if path.startswith(self.pool):
             return ("/dev/mapper/vg0-" if kind == "mount" else "/dev/disk/by-id/dm-name-vg0-") + name.replace("-", "--")
         return f"{folder}-{kind}/{name}"
 
@@ -150,3 +155,15 @@ class LabSite:
             done = subprocess.run(["restic", "--no-cache", "--no-lock", "-r", "vault", "-p", "password", "dump",
                                    snapshot, "/"], cwd=folder, stdout=subprocess.PIPE, timeout=LIMIT_S)
         return b"" if done.returncode else done.stdout
+
+
+class ZfsLabSite(LabSite):
+    pool = f"{ZVOLS}/"
+
+    def remove_volume(self, node: str, path: str) -> bool:
+        """This fails for a zvol that has clones."""
+        return self.run(node, "zfs", "destroy", path.removeprefix("/dev/zvol/"))
+
+    def second_path(self, path: str, kind: str) -> str:
+        """The number in /dev/zdN can change, so nobody writes it into a definition."""
+        return path if path.startswith(self.pool) else super().second_path(path, kind)
