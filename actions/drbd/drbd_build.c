@@ -16,6 +16,20 @@ bool drbd_survey_plan(char *memo, const struct storage_row *storage, const char 
 	       memo_set(memo, "d.pool", pool);
 }
 
+bool drbd_survey_pool(const struct engine_view *view, const struct storage_row *storage,
+                      char out[DRBD_POOL_SIZE])
+{
+	struct storage_row below = {0};
+	bool on_zfs =
+	    storage_find(view, storage->source, &below, NULL) && storage_is_pooled(&below);
+	out[0] = '\0';
+	if (on_zfs)
+		storage_volume_path(&below, "", out, DRBD_POOL_SIZE);
+	else if (below.pool[0] != '\0')
+		say(out, DRBD_POOL_SIZE, "%s/%s", below.group, below.pool);
+	return on_zfs;
+}
+
 #define MEMO_ABSENT "d.absent" /* the ID of the host that gets no copy yet */
 
 static bool is_left_out(CONTEXT, node_id node)
@@ -54,14 +68,11 @@ static int plan_hosts(const struct engine_view *view, const struct storage_row *
 int drbd_build_plan(const struct plan_context *context, const struct storage_row *storage,
                     struct operation_plan *plan, struct step_why *why)
 {
-	char pool[2 * VOLUME_NAME_MAX + 2] = "";
-	struct storage_row below;
+	char pool[DRBD_POOL_SIZE];
 	int r = plan_hosts(context->view, storage, plan, why);
 	if (r < 0)
 		return r;
-	if (storage_find(context->view, storage->source, &below, NULL) &&
-	    storage_has(&below, CAPABILITY_LOGICAL) && below.pool[0] != '\0')
-		say(pool, sizeof pool, "%s/%s", below.group, below.pool);
+	drbd_survey_pool(context->view, storage, pool);
 	if (!drbd_survey_plan(plan->memo, storage, pool))
 		return DRBD_REFUSE(why, -E2BIG, "the operation's saved state is too large");
 	return drbd_enter_storage(context->view, storage->name, false, plan, why);
@@ -107,7 +118,7 @@ static void own_network(CONTEXT, char out[IP_NETWORK_TEXT_MAX + 1])
 
 BUILD(drbd_survey)
 {
-	char network[IP_NETWORK_TEXT_MAX + 1] = "", pool[2 * VOLUME_NAME_MAX + 2] = "";
+	char network[IP_NETWORK_TEXT_MAX + 1] = "", pool[DRBD_POOL_SIZE] = "";
 	memo_get(context->memo, "d.network", network, sizeof network);
 	memo_get(context->memo, "d.pool", pool, sizeof pool);
 	if (network[0] == '\0')
@@ -340,18 +351,12 @@ BUILD(drbd_start_copy)
 	return drbd_call_each(context, PROGRAM_DRBD, "start", out, why);
 }
 
-static bool starts_zeroed(CONTEXT, const struct drbd_copy *copy)
-{
-	return source_is_zvol(copy->backing) ||
-	       drbd_answer_is(context->memo, copy->node, "zeroed", "yes");
-}
-
 BUILD(drbd_first_sync)
 {
 	struct drbd_row row;
 	bool zeroed = drbd_turn(context, "first-sync", &row) &&
-	              starts_zeroed(context, &row.copies[0]) &&
-	              starts_zeroed(context, &row.copies[1]);
+	              drbd_answer_is(context->memo, row.copies[0].node, "zeroed", "yes") &&
+	              drbd_answer_is(context->memo, row.copies[1].node, "zeroed", "yes");
 	bool built = drbd_call_each(context, PROGRAM_DRBD_WAIT, "first-sync", out, why);
 	if (next_clone(context, "first-sync") != NULL)
 		command_word(out,

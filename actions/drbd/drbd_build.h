@@ -58,6 +58,10 @@ bool drbd_build_rows(const struct step_context *context, enum operation_state st
 
 /* Gives drbd_survey its arguments. `pool` is GROUP/POOL or "". False: the memo is full. */
 bool drbd_survey_plan(char *memo, const struct storage_row *storage, const char *pool);
+#define DRBD_POOL_SIZE (2 * VOLUME_NAME_MAX + 2)
+/* The `pool` beneath that storage: "GROUP/POOL", "" or the folder of zvols. True: the latter. */
+bool drbd_survey_pool(const struct engine_view *view, const struct storage_row *storage,
+                      char out[DRBD_POOL_SIZE]);
 /* Whether they differ and are of one family. */
 bool drbd_addresses_fit(const char *first, const char *second, struct step_why *why);
 /* Puts that copy on a surveyed node, in a new volume in `folder`, and takes the node's secret. */

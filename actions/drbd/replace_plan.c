@@ -179,7 +179,9 @@ int replace_plan(const struct plan_context *context, struct operation_plan *out,
 	out->targets[NEW_HOST] = r.with.id;
 	out->targets[OLD_HOST] = old_answers ? r.old.id : r.with.id;
 	memo_set(out->memo, "old", old_answers ? "answers" : "away");
-	drbd_survey_plan(out->memo, &r.storage, "");
+	char pool[DRBD_POOL_SIZE];
+	drbd_survey_plan(out->memo, &r.storage,
+	                 drbd_survey_pool(context->view, &r.storage, pool) ? pool : "");
 	storage_lock(r.first.storage, lock);
 	if (exclusive)
 		locks_add(&out->locks, false, lock);

@@ -16,8 +16,10 @@ from takeover_real import TPM, FastGuest
 
 NEEDS_WHOLE_IMAGE = True
 # With sync=disabled, a power cut would lose writes that DRBD takes for durable.
-AT_BOOT = """set -e; zfs set sync=disabled tank; echo zfs >/etc/modules-load.d/zfs.conf
-systemctl -q enable zfs-import-cache.service zfs-import.target zfs.target"""
+# Each boot of the lab replaces the index of the modules.
+AT_BOOT = """set -e; zfs set sync=disabled tank; cd /etc/systemd/system; mkdir zfs-load-module.service.d
+printf '[Service]\\nExecStartPre=depmod\\n' >zfs-load-module.service.d/lab.conf
+systemctl -q enable zfs-load-module.service zfs-import-cache.service zfs-import.target zfs.target"""
 
 
 class ZfsSoakSite(SoakSite):
@@ -49,7 +51,8 @@ def grows_and_stays_thin(site: ZfsSoakSite, data: bytes) -> None:
     await_rest(site)
     site.order("drbd replace mirror --node b --with b")
     await_rest(site)
-    expect(on_both_hosts(site, backing_of(site, "two"), MIB + 60) == data + bytes(60 << 20), "both have the new size")
+    grown = on_both_hosts(site, backing_of(site, "two"), MIB + 60)  # DRBD's former metadata follows the data.
+    expect(grown.startswith(data) and not any(grown[(MIB + 1) << 20:]), "both have the data and the new size")
     for host in HOSTS:
         used = int(site[host].sh(f"zfs list -Hp -o logicalreferenced {own_dataset(site, host)}"))
         expect(used < 8 << 20, f"the copy on {host} has stayed thin: {used}")
@@ -68,15 +71,17 @@ def reverts_on_the_other_host(site: ZfsSoakSite, data: bytes) -> None:
 
 
 def survives_a_late_import(site: ZfsSoakSite) -> None:
-    site["b"].sh("systemctl -q disable zfs-import-cache.service; sync")
+    site["b"].sh("systemctl -q disable zfs-load-module.service zfs-import-cache.service; sync")
     with power_cut(site, ["b"], ""):
         pass
     name = resource_of(site, "two")
     wait_for(lambda: site["b"].answers() and "Diskless/UpToDate" in site["b"].try_(f"drbdadm dstate {name}")[1],
-             "b runs without its pool", 400, 3)
-    site.refused(WITNESS, "volume create mirror/more 4M --timeout 60s", "tank")
+             "b runs without ZFS", 400, 3)
+    wait_for(lambda: "ZFS module is not loaded" in str(site.ask(WITNESS, "doctor")), "that is a finding", 200, 3)
+    site.refused(WITNESS, "volume create mirror/more 4M --timeout 60s", "ZFS module is not loaded")
+    expect(len(site.volumes()) == 1, "the refusal has left nothing")
     data = overwrite(site, "two")
-    site["b"].sh("zpool import tank", limit=120)
+    site["b"].sh("depmod && modprobe zfs && zpool import tank", limit=120)
     await_rest(site)
     expect(on_both_hosts(site, backing_of(site, "two"), MIB) == data, "b has caught up")
 

@@ -14,6 +14,9 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	if (pool != NULL && strcmp(pool->health, DIR_NO_TOOL) == 0)
 		SEEN_AS(out, STORAGE_MISSING,
 		        "no zpool command for '%.50s': apt install zfsutils-linux", pool->path);
+	else if (pool != NULL && strcmp(pool->health, DIR_NO_MODULE) == 0)
+		SEEN_AS(out, STORAGE_MISSING,
+		        "the ZFS module is not loaded: modprobe zfs, dkms status");
 	else if (found && pool != NULL && !pool->mounted)
 		SEEN_AS(out, STORAGE_MISSING, "the ZFS pool '%.*s' is %s",
 		        (int)strcspn(pool->path, "/"), pool->path, pool->health);

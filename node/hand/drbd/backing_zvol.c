@@ -22,6 +22,11 @@ static const char *ask(const struct resource *resource, const char *word, const 
 	return output;
 }
 
+void zvol_require_pool(const char *folder)
+{
+	ask(&(struct resource){.own = &(struct drbd_copy){0}}, "room", folder, "0");
+}
+
 static char *tagged(const struct resource *resource)
 {
 	return allocated(strdup(ask(resource, "list", resource->own->backing, NULL)));

@@ -268,7 +268,7 @@ static int identify(const struct resource *resource, char **arguments)
 }
 
 const struct helper_word build_words[] = {
-    /* NETWORK FIRST_PORT [GROUP/POOL]: answers address=, slots=, zeroed= and a new secret=. */
+    /* NETWORK FIRST_PORT [POOL]: answers address=, slots=, zeroed= and a new secret=. */
     {.name = "survey",
      .run = survey,
      .arguments_min = 2,

@@ -41,6 +41,11 @@ void backing_require_readable(const struct resource *resource);
 /* Whether it is known to be too small for `size` bytes of data. */
 bool backing_is_too_small(const struct resource *resource, uint64_t size);
 
+/* ---- backing_zvol.c ---- */
+
+/* Fails unless zvols can be created in that folder, which ends with a slash. */
+void zvol_require_pool(const char *folder);
+
 /* ---- thin.c ---- */
 
 /* These four belong to `logical_backing`. */

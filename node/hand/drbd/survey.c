@@ -11,6 +11,7 @@
 #include <sys/random.h>
 
 #include "actions/drbd/drbd_build.h"
+#include "actions/storage/disk_list.h"
 #include "node/hand/drbd/copies.h"
 #include "proto/text/text.h"
 
@@ -180,6 +181,11 @@ static void print_new_secret(void)
 
 static void print_zeroing(const char *pool)
 {
+	if (source_is_zvol(pool)) {
+		zvol_require_pool(pool);
+		puts("zeroed=yes");
+		return;
+	}
 	const char *report = run(
 	    WORDS("lvm", "lvs", "--noheadings", "--nameprefixes", "--binary", "-o", "zero", pool));
 	printf("zeroed=%s\n", strstr(report, "LVM2_ZERO='1'") != NULL ? "yes" : "no");

@@ -99,15 +99,19 @@ static void print_volumes(const char *place)
 	puts("listed yes");
 }
 
-/* `zfs` may hang on a suspended pool, so `zpool` is asked first. Returns "HEALTH\tGUID". */
+/* `zfs` may hang on a suspended pool, so `zpool` is asked first. Returns "HEALTH\tGUID",
+ * or NULL without the kernel's module. */
 static char *pool_state(const char *place)
 {
 	char pool[ZVOL_NAME_SIZE];
 	say(pool, sizeof pool, "%.*s", (int)strcspn(DATASET(place), "/"), DATASET(place));
-	if (!attempt(WORDS(ZPOOL, "list", "-Hp", "-o", "health,guid", pool)))
+	if (attempt(WORDS(ZPOOL, "list", "-Hp", "-o", "health,guid", pool)))
+		return output;
+	if (!complains_of("modules are not loaded") &&
+	    !complains_of("modules cannot be auto-loaded"))
 		fail_with(complains_of("no such pool") ? FILE_MISSING : FILE_FAILED, "%s",
 		          complaint);
-	return output;
+	return NULL;
 }
 
 static bool is_working(const char *health)
@@ -120,6 +124,8 @@ void zvol_require_working_pool(const char *place)
 	if (access(ZPOOL, X_OK) != 0)
 		fail("this host has no zpool command: apt install zfsutils-linux");
 	char *text = pool_state(place);
+	if (text == NULL)
+		fail("the kernel's ZFS module is not loaded: modprobe zfs");
 	const char *health = next_field(&text);
 	if (!is_working(health))
 		fail("the pool of '%s' is %s: zpool status", DATASET(place), health);
@@ -132,6 +138,10 @@ static int probe(const char *place)
 		return FILE_DONE;
 	}
 	char *text = pool_state(place);
+	if (text == NULL) {
+		puts("mounted no\nhealth " DIR_NO_MODULE);
+		return FILE_DONE;
+	}
 	const char *health = next_field(&text);
 	bool works = is_working(health);
 	printf("health %s\nmarker %s\nmounted %s\n", health, next_field(&text),
