@@ -22,7 +22,7 @@ import tutorial_image
 import lab  # namespaces of our own: the machines' networks are multicast groups inside them
 from case import CASES, load
 
-LIMIT_S = 2400
+LIMIT_S = int(os.environ.get("ESSAIM_LAB_LIMIT_S", 2400))  # of one scenario
 BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(os.path.dirname(HERE)), "build"))
 
 

@@ -3,6 +3,7 @@
 ESSAIM_WALK_SEED, ESSAIM_WALK_COMMANDS  choose the walk
 ESSAIM_WALK_SCRIPT                      names a script to replay instead
 ESSAIM_WALK_GO_ON=1                     continues after a fault
+ESSAIM_LAB_LIMIT_S                      gives a long walk its time: allow 30 seconds for each command
 """
 import os
 import sys

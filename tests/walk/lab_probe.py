@@ -24,6 +24,7 @@ from typing import Any, Iterator
 import stamps
 
 HERE = Path(__file__).parent
+REPLICATED_SNAPSHOT = re.compile(r"/essaim-\d+-op\d+\.kept-s[0-9a-f]+$")
 ON_ZFS = os.path.exists("/sbin/zfs")
 
 
@@ -66,7 +67,7 @@ def volumes() -> dict[str, str]:
 def backing(path: str) -> str:
     """The volume beneath a DRBD device. Empty for any other path."""
     minor = re.fullmatch(r"/dev/drbd(\d+)", os.path.realpath(path))
-    return next((name for name in volumes() if f"/essaim-{minor[1]}-" in name), "") if minor else ""
+    return next((name for name in volumes() if re.search(rf"/essaim-{minor[1]}-op\d+$", name)), "") if minor else ""
 
 
 @contextlib.contextmanager
@@ -82,7 +83,10 @@ def read(path: str) -> bytes:
     if lower := backing(path):
         return read_device(lower, 512 * int(Path("/sys/block", Path(path).resolve().name, "size").read_text()))
     with active(path), contextlib.suppress(FileNotFoundError):
-        return read_device(path) if path.startswith("/dev/") else Path(path).read_bytes()
+        data = read_device(path) if path.startswith("/dev/") else Path(path).read_bytes()
+        if REPLICATED_SNAPSHOT.search(path):  # DRBD's last block begins with the number of sectors of data.
+            return data[:512 * int.from_bytes(data[-4096:][:8], "big")]
+        return data
     return b""
 
 
@@ -105,6 +109,8 @@ def write(path: str, data: bytes, offset: int) -> bool:
 
 
 def identity(path: str) -> str:
+    if REPLICATED_SNAPSHOT.search(path):  # Its name is unique, and the same on both hosts.
+        return path if path in volumes() else ""
     if path.startswith("/dev/"):  # The name of a backing volume has the number of the operation that made it.
         real = os.path.realpath(path)
         return backing(path) or next((key for name, key in volumes().items() if os.path.realpath(name) == real), "")

@@ -12,6 +12,7 @@ from typing import Any
 
 from access import Image, sees_uplinks
 from cluster import expect, wait_for
+from lab_probe import REPLICATED_SNAPSHOT
 from pool_hosts import ZVOLS
 from walk_hosts import COMMON, NODES
 
@@ -99,7 +100,8 @@ class LabSite:
 
     def run(self, node: str, *words: str) -> bool:
         if words[0] == "rm" and words[1].startswith("/dev/"):  # The walk does not take DRBD resources apart.
-            return words[1].startswith(self.pool) and self.remove_volume(node, words[1])
+            return words[1].startswith(self.pool) and not REPLICATED_SNAPSHOT.search(words[1]) and \
+                self.remove_volume(node, words[1])
         return self.host(node).try_(shlex.join(words), LIMIT_S)[0] == 0
 
     def remove_volume(self, node: str, path: str) -> bool:
@@ -118,10 +120,11 @@ class LabSite:
         images, self.identities = {}, {}
         for node, name in NODES.items():
             for path, (identity, *details) in found[name].items():
-                holder = "" if path.startswith((MIRROR, COMMON)) else node
+                mirrored = path.startswith(MIRROR) or REPLICATED_SNAPSHOT.search(path)
+                holder = "" if mirrored or path.startswith(COMMON) else node
                 first, second = (rows.get(path) for rows in found.values())
                 expect(holder or first == second, f"both hosts have the same {path}: {first}, {second}")
-                storage = "ssd" if path.startswith(self.pool) else "nas" if path.startswith(MIRROR) else ""
+                storage = "nas" if mirrored else "ssd" if path.startswith(self.pool) else ""
                 images[holder, path] = Image(identity, holder, storage, path, *details)
                 self.identities[node, path] = self.identities[holder, path] = identity
         return list(images.values())
