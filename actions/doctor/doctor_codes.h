@@ -166,8 +166,8 @@
 	     "Its server, network or disk hangs, and so does every process that accesses it.",     \
 	     "essaim storage show {detail}; dmesg | tail   # on {about}") \
 	CODE(78, STORAGE_FULL, STORAGE, WARNING, "the storage '{detail}' on {about} is full, or nearly so", \
-	     "Less than 1 % and less than 1 GiB are free. Writes to sparse and qcow2 files fail when nothing is left.", \
-	     "essaim volume list   # remove or migrate something") \
+	     "Less than 1 % and less than 1 GiB are free. Writes to sparse files and thin volumes fail when nothing is left.", \
+	     "essaim volume list; essaim volume kept   # remove or migrate something") \
 	CODE(99, VM_UNPROTECTED, HOST, WARNING, \
 	     "the virtual machine '{detail}' on {where} has ha = restart and is not protected: {status}", \
 	     "If its host died now, it would not be started elsewhere.", \

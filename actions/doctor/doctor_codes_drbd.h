@@ -51,7 +51,7 @@
 	     "I/O waits until the link or a disk works again. If neither can, or it still waits, stop the machine, and start it on the host that has the data.", \
 	     "essaim drbd show {first}") \
 	CODE(112, DRBD_DISK_FAILED, STORAGE, ERROR, "the disk under {detail} has failed on {about}", \
-	     "essaim attaches it when it works again. Extend a full thin pool. To use a new disk, migrate the machine away first.", \
+	     "essaim attaches it when it works again. Make room in a full pool. To use a new disk, migrate the machine away first.", \
 	     "essaim drbd replace {first} --node {about} --with {about}   # only for a new disk") \
 	CODE(113, DRBD_DISCONNECTED, STORAGE, WARNING, "an administrator has disconnected {detail}", \
 	     "It is not replicated, and its machine cannot fail over.", \

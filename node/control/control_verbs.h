@@ -33,7 +33,8 @@ verb_run verb_vm_permit; /* vm_permit.c */
 verb_run verb_drbd_resume, verb_doctor_explain, verb_node_sync;
 verb_run verb_vm_start_alone; /* vm_alone.c: without a master */
 /* The volumes that operations made; `seen`: all rows of `volume list`. NULLs: of all. */
-json_t *volumes_recorded(const struct gossip *gossip, const json_t *seen, const char *node, const char *storage);
+struct body;
+json_t *volumes_recorded(struct body *body, const json_t *seen, const char *node, const char *storage);
 /* Of all nodes, or of that one and that volume group. */
 json_t *volumes_seen(const struct gossip *gossip, const char *node, const char *group, uint32_t *more);
 /* What is declared, and what is seen of it; on one node, or (NULL) on all. */

@@ -58,9 +58,18 @@ def grows_and_stays_thin(site: ZfsSoakSite, data: bytes) -> None:
         expect(used < 8 << 20, f"the copy on {host} has stayed thin: {used}")
 
 
+def is_not_imported(site: ZfsSoakSite, path: str, says: str) -> None:
+    site["a"].put("/srv/a/storage.cfg", f"zfspool: old\n\tpool {DATASET}\n")
+    site["a"].put("/srv/a/100.conf", f"memory: 16\nvga: none\nvirtio0: old:{path.rpartition('/')[2]}\n")
+    site.refused("a", "vm import /srv/a/100.conf --name old --in-place --confirm old --timeout 60s", says)
+
+
 def reverts_on_the_other_host(site: ZfsSoakSite, data: bytes) -> None:
     site.order("vm snapshot two good")
-    site.remove_volume("a", snapshots(site, "two")["good"]["disks"][0]["path"])
+    copy = snapshots(site, "two")["good"]["disks"][0]["path"]
+    is_not_imported(site, copy, "a part of a snapshot")
+    is_not_imported(site, own_dataset(site, "a"), "a copy of a DRBD resource")
+    site.remove_volume("a", copy)
     state = snapshots(site, "two")["good"]
     expect(state["whole"] and state["node"] == "b" and "peer" not in state, f"only b has the snapshot: {state}")
     overwrite(site, "two")
@@ -77,7 +86,7 @@ def survives_a_late_import(site: ZfsSoakSite) -> None:
     name = resource_of(site, "two")
     wait_for(lambda: site["b"].answers() and "Diskless/UpToDate" in site["b"].try_(f"drbdadm dstate {name}")[1],
              "b runs without ZFS", 400, 3)
-    wait_for(lambda: "ZFS module is not loaded" in str(site.ask(WITNESS, "doctor")), "that is a finding", 200, 3)
+    wait_for(lambda: "ZFS module is not loaded" in str(site.ask(WITNESS, "storage list")), "b reports that", 200, 3)
     site.refused(WITNESS, "volume create mirror/more 4M --timeout 60s", "ZFS module is not loaded")
     expect(len(site.volumes()) == 1, "the refusal has left nothing")
     data = overwrite(site, "two")
@@ -106,6 +115,7 @@ def stopped_guests(new_site: Any) -> None:
     on_drbd(site)
     for guest in ("new", "old", "plain"):
         delete(site, guest)
+    expect(site.order("volume list")["recorded"][0]["there"] == "yes", "the volume is listed as present")
     data = overwrite(site, "two")
     reverts_on_the_other_host(site, data)
     grows_and_stays_thin(site, data)

@@ -17,6 +17,10 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	else if (pool != NULL && strcmp(pool->health, DIR_NO_MODULE) == 0)
 		SEEN_AS(out, STORAGE_MISSING,
 		        "the ZFS module is not loaded: modprobe zfs, dkms status");
+	else if (found && pool != NULL && strcmp(pool->health, "SUSPENDED") == 0)
+		SEEN_AS(out, STORAGE_STALE,
+		        "the ZFS pool '%.*s' is SUSPENDED: repair its disk, then run zpool clear",
+		        (int)strcspn(pool->path, "/"), pool->path);
 	else if (found && pool != NULL && !pool->mounted)
 		SEEN_AS(out, STORAGE_MISSING, "the ZFS pool '%.*s' is %s",
 		        (int)strcspn(pool->path, "/"), pool->path, pool->health);

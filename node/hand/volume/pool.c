@@ -125,10 +125,22 @@ static bool require_name(const struct new_disk *t)
 	return volume.exists;
 }
 
+static void require_adoptable(const struct new_disk *t)
+{
+	struct pool_volume volume = pool_require(t->end->path, "");
+	if (volume.tag[0] != '\0' && strcmp(volume.tag, t->tag) != 0)
+		fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+		          "'%s' has the tag %s, so this or another cluster may need it: leave out "
+		          "--in-place to copy it",
+		          t->end->path, volume.tag);
+}
+
 static void create(const struct new_disk *t)
 {
 	char staged[DISK_KEPT_PATH_SIZE];
 	staged_name(t, staged);
+	if (t->disk->adopts)
+		require_adoptable(t);
 	if (t->disk->adopts || require_name(t))
 		return;
 	target_require_space(t);
@@ -196,7 +208,7 @@ static void publish(const struct new_disk *t)
 	const struct pool_kind *kind = kind_of(t);
 	staged_name(t, staged);
 	if (t->disk->adopts) {
-		pool_require(t->end->path, "");
+		require_adoptable(t);
 		kind->set_tag(t->end->path, t->tag);
 	} else if (!require_name(t)) {
 		if (t->disk->shares && exists(staged))

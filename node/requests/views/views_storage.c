@@ -221,7 +221,7 @@ void verb_volume_list(struct client *client, const json_t *args)
 		return;
 	}
 	json_t *all = volumes_seen(g, node, NULL, &more);
-	json_t *recorded = volumes_recorded(g, all, node, storage);
+	json_t *recorded = volumes_recorded(client->body, all, node, storage);
 	if (storage != NULL) {
 		json_decref(all);
 		all = volumes_seen(g, node, storage, &more);

@@ -4,11 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/drbd/drbd_fence.h"
+#include "actions/drbd/drbd_rows.h"
 #include "actions/storage/drivers/driver.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/storages.h"
+#include "node/runner/engine_body.h"
 #include "proto/records/volume.h"
 
 static bool storage_of(const struct gossip *g, const char *name, struct storage_row *out)
@@ -75,8 +78,23 @@ static const char *file_there(const struct storages *all, const struct volume_ro
 	return there;
 }
 
-static json_t *volume_json(const struct gossip *g, const struct storages *all, const json_t *tags, const struct volume_row *v)
+/* No report lists the zvols beneath DRBD, so an attached copy stands for them. NULL: it is no such volume. */
+static const char *zvol_copy_there(const struct engine_view *view, const struct volume_row *v)
 {
+	struct drbd_row resource;
+	if (!drbd_of_volume(view, v->storage, v->name, &resource, NULL) || !source_is_zvol(resource.copies[0].backing))
+		return NULL;
+	for (int side = 0; side < 2; side++) {
+		struct drbd_local local = drbd_local_of(drbd_reported(view, view_known_as(view, resource.copies[side].node), resource.name));
+		if (local.up && !local.diskless)
+			return "yes";
+	}
+	return "unseen";
+}
+
+static json_t *volume_json(struct body *body, const struct storages *all, const json_t *tags, const struct volume_row *v)
+{
+	const struct gossip *g = body->gossip;
 	struct storage_row storage = {0};
 	struct member_view member;
 	struct now now;
@@ -86,17 +104,20 @@ static json_t *volume_json(const struct gossip *g, const struct storages *all, c
 	const char *node = v->node == 0 ? "" : gossip_member(g, &now, v->node, &member) ? member.name : "a node that left";
 	json_t *seen = seen_as(tags, node, v->tag);
 	bool files = known && storage_driver(&storage)->probe != NULL;
+	const char *copy = storage_has(&storage, CAPABILITY_REPLICATED_VOLUMES) && seen == NULL
+	                       ? zvol_copy_there(engine_body_view(body->engine, &now), v) : NULL;
 	if (known)
 		storage_volume_path(&storage, v->name, path, sizeof path);
 	return json_pack("{s:s, s:s, s:s, s:I, s:I, s:s, s:s, s:s, s:b, s:I, s:s}", "storage", v->storage, "name", v->name, "node",
 	                 node, "size", (json_int_t)v->size, "seen_size",
 	                 seen == NULL ? (json_int_t)0 : json_integer_value(json_object_get(seen, "size")), "path", path, "tag",
 	                 v->tag, "origin", v->origin, "sparse", v->sparse, "operation", (json_int_t)v->operation, "there",
-	                 files ? file_there(all, v) : seen != NULL ? "yes" : "not seen");
+	                 files ? file_there(all, v) : copy != NULL ? copy : seen != NULL ? "yes" : "not seen");
 }
 
-json_t *volumes_recorded(const struct gossip *g, const json_t *seen, const char *node, const char *storage)
+json_t *volumes_recorded(struct body *body, const json_t *seen, const char *node, const char *storage)
 {
+	const struct gossip *g = body->gossip;
 	json_t *out = json_array(), *tags = by_tag(seen);
 	struct volume_row v;
 	struct storages all;
@@ -106,7 +127,7 @@ json_t *volumes_recorded(const struct gossip *g, const json_t *seen, const char 
 	for (uint32_t cursor = 0; volumes_next(g, &cursor, &v);) {
 		if (storage != NULL && strcmp(storage, v.storage) != 0)
 			continue;
-		json_t *row = volume_json(g, &all, tags, &v);
+		json_t *row = volume_json(body, &all, tags, &v);
 		const char *at = json_string_value(json_object_get(row, "node"));
 		if (node != NULL && at[0] != '\0' && strcmp(at, node) != 0)
 			json_decref(row);
@@ -125,7 +146,7 @@ void verb_volume_show(struct client *client, const json_t *args)
 	char one[NAME_MAX_SIZE + VOLUME_TITLE_MAX + 2];
 	uint32_t more, found = 0;
 	json_t *seen = volumes_seen(client->body->gossip, node, NULL, &more), *row, *result = NULL;
-	json_t *list = volumes_recorded(client->body->gossip, seen, node, NULL);
+	json_t *list = volumes_recorded(client->body, seen, node, NULL);
 	size_t i;
 	json_array_foreach(list, i, row)
 	{

@@ -177,6 +177,10 @@ def backups_and_imports(clusters: list[Any]) -> None:
     s.do("vm", "import", configuration, "--name", "copied", "--copy", "--storage", "local")
     expect(s.file(1, f"{FOLDER}/copied.raw").read_bytes() == bootable(), "an image is copied out of the pool")
     expect(not s.ceph.ask("rbd", "image-meta", "list", f"{POOL}/vm-100-disk-0"), "and is not changed by that")
+    s.ceph.run("rbd", "image-meta", "set", f"{POOL}/vm-100-disk-0", "essaim.tag", "essaim-7-0123456789abcdef")
+    s.fails("vm", "import", configuration, "--name", "adopted", "--in-place", "--confirm", "adopted",
+            says="another cluster may need it")
+    s.ceph.run("rbd", "image-meta", "remove", f"{POOL}/vm-100-disk-0", "essaim.tag")
     s.do("vm", "import", configuration, "--name", "adopted", "--in-place", "--confirm", "adopted")
     s.do("vm", "start", "adopted")
     s.counts_in("vm-100-disk-0")

@@ -259,7 +259,10 @@ def zfs_pool(clusters):
     expect(there["size"] == 10200547328 and 0 <= 5100273664 - there["free"] <= 102005473, f"its room: {there}")
     c.found(2, "STORAGE_MISSING", "n3", says=("tank",))
     is_now("5100273664 SUSPENDED")
-    become("missing", "the ZFS pool 'tank' is SUSPENDED")
+    become("hangs", "the ZFS pool 'tank' is SUSPENDED: repair its disk, then run zpool clear")
+    c.found(3, "STORAGE_STALE", "n1", says=("tank",))
+    is_now("5100273664 UNAVAIL")
+    become("missing", "the ZFS pool 'tank' is UNAVAIL")
     c.found(3, "STORAGE_MISSING", "n1", says=("tank",))
     is_now("5100273664 DEGRADED")  # it works
     become("fine")
