@@ -1,9 +1,10 @@
 """DRBD on zvols. Each host has a ZFS pool on a disk that loses its unflushed writes at a power cut."""
+import time
 from typing import Any
 
 import soak_guest
 from case import case
-from machine import Machine
+from machine import Broken, Machine
 from mirror_site import NETWORK
 from pool_hosts import DATASET, ZVOLS, add_zfs
 from site_of import expect, wait_for
@@ -31,8 +32,20 @@ class ZfsSoakSite(SoakSite):
         add_zfs(host, "/dev/vdb")
         host.sh(AT_BOOT, limit=120)
 
+    def order(self, words: str) -> Any:
+        """A starved host misses the deadline for a look at its pool. That refusal changes nothing."""
+        for _attempt in range(5):
+            try:
+                return super().order(words)
+            except Broken as error:
+                if f"('{DATASET}' does not respond)" not in str(error) or "was refused" not in str(error):
+                    raise
+                time.sleep(10)
+        return super().order(words)
+
     def remove_volume(self, host: str, path: str) -> None:
-        self[host].sh(f"zfs destroy {dataset_of(path)}", limit=120)
+        """One that has clones cannot be destroyed, so it leaves the storage."""
+        self[host].sh(f"zfs rename {dataset_of(path)} tank/{path.rpartition('/')[2]} && udevadm settle", limit=120)
 
     def datasets(self, host: str) -> list[str]:
         return str(self[host].sh(f"zfs list -Hr -t all -o name {DATASET}", limit=120)).split()[1:]
