@@ -72,7 +72,7 @@ enum program {
 };
 
 /* A line of `essaim-virt watch-state`, before the UUID of a machine. */
-#define VM_STATE_UNSAVED "not saved: "
+#define VM_STATE_UNSAVED "unsaved: "
 
 /*
  * PROGRAM_LVM_READ and PROGRAM_LVM_WRITE (node/hand/lvm/) take lvm's own arguments and end as lvm does, or with

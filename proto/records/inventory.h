@@ -243,7 +243,7 @@ enum dir_kind { DIR_FOLDER = 0, DIR_NFS = 1, DIR_POOL = 2, DIR_KINDS };
 
 #define DIR_LOST_MAX 8
 #define DIR_NO_TOOL "uninstalled"
-#define DIR_NO_MODULE "no module" /* likewise: the kernel has no ZFS */
+#define DIR_NO_MODULE "unloaded" /* likewise: the kernel has no ZFS */
 
 struct dir_seen {
 	enum dir_kind kind;
