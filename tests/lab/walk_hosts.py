@@ -17,9 +17,12 @@ ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("ESSAIM_BUILD", ROOT / "build"))
 NODES = {"n1": "a", "n2": "b"}
 COMMON = "/srv/walk"
+NAS_FOLDER = f"{COMMON}/nas"
+NAS_ON_DRBD = f"--type drbd --nodes n1,n2 --on ssd --network {NETWORK}"
+NAS_ON_NFS = f"--type dir --path {NAS_FOLDER} --shared"
 # With extents of 1 MiB, LVM does not round the walk's sizes.
 THIN_POOL = "vgcreate -q -s 1M vg0 /dev/vdb && lvcreate -q -y -L 400M -Zy -T vg0/pool"
-PREPARE = f"""set -e; tar -xmC / --no-same-owner; systemd-sysusers; modprobe -a drbd dm-thin-pool; mkdir -p {COMMON}
+PREPARE = f"""set -e; tar -xmC / --no-same-owner; systemd-sysusers; modprobe -a drbd dm-thin-pool; mkdir -p {NAS_FOLDER}
 echo 'devices {{ global_filter = [ "a|^/dev/vdb$|", "r|.*|" ] }}' >/etc/lvm/lvmlocal.conf
 systemctl daemon-reload; systemctl start libvirtd virtlogd.socket essaimd
 systemctl set-property --runtime machine.slice CPUWeight=10; virsh -c qemu:///system capabilities >/dev/null"""
@@ -53,13 +56,13 @@ def prepare(host: Any, zfs: bool) -> None:
         host.sh(THIN_POOL, 600)
 
 
-def form(site: Any, zfs: bool) -> None:
+def form(site: Any, zfs: bool, nas: str) -> None:
     site.essaim("a", "init n1 --profile default")
     site.essaim("b", f"join {site.address('a')} --token {site.essaim('a', 'token create')['token']}", 90)
     wait_for(site.whole, "both agree on a master")
     options = f"--type zfs --pool {DATASET}" if zfs else "--type lvm-thin --vg vg0 --pool pool"
     site.essaim("a", f"storage add ssd {options} --timeout 2m", 300)
-    site.essaim("a", f"storage add nas --type drbd --nodes n1,n2 --on ssd --network {NETWORK} --timeout 2m", 300)
+    site.essaim("a", f"storage add nas {nas} --timeout 2m", 300)
 
 
 def share(site: Any) -> None:
@@ -71,12 +74,12 @@ def probe_socket(host: Any) -> str:
     return os.path.join(host.folder, "walk")
 
 
-def start(new_site: Any, zfs: bool = False) -> Any:
+def start(new_site: Any, zfs: bool, nas: str) -> Any:
     site = new_site(count=2, whole="ab")
     for host in (site[name] for name in NODES.values()):
         host.more_devices += ["-chardev", f"socket,id=walk,path={probe_socket(host)},server=on,wait=off",
                               "-device", "virtserialport,chardev=walk,name=walk"]
     site.boot().at_once(lambda host: prepare(host, zfs))
     share(site)
-    form(site, zfs)
+    form(site, zfs, nas)
     return site

@@ -1,4 +1,4 @@
-"""The random walk of tests/walk on thin LVM or ZFS, and DRBD. Its output is a script that replays it.
+"""The random walk of tests/walk on thin LVM or ZFS, and DRBD or NFS. Its output is a script that replays it.
 
 ESSAIM_WALK_SEED, ESSAIM_WALK_COMMANDS  choose the walk
 ESSAIM_WALK_SCRIPT                      names a script to replay instead
@@ -37,12 +37,12 @@ def chosen_walk() -> dict[str, Any]:
                     "commands": int(os.environ.get("ESSAIM_WALK_COMMANDS", 12))}
 
 
-def take_walk(new_site: Any, zfs: bool) -> None:
+def take_walk(new_site: Any, zfs: bool, nas: str = walk_hosts.NAS_ON_DRBD) -> None:
     sys.path.append(str(walk_hosts.ROOT / "tests/walk"))  # Other scenarios must not see these modules.
     from lab_site import LabSite, ZfsLabSite
     from trial import walk
     order = chosen_walk()
-    journal = list(walk((ZfsLabSite if zfs else LabSite)(walk_hosts.start(new_site, zfs)), order))
+    journal = list(walk((ZfsLabSite if zfs else LabSite)(walk_hosts.start(new_site, zfs, nas)), order))
     faults = [f"{line['step']}: {fault}" for line in journal for fault in line["faults"]]
     expect(not faults, "\n".join(faults))
     expect(any(line["given"] for line in journal), "the walk gave a command")
@@ -56,3 +56,8 @@ def on_thin_lvm(new_site: Any) -> None:
 @case("walk: random commands on ZFS and DRBD", lasts=900)
 def on_zfs(new_site: Any) -> None:
     take_walk(new_site, True)
+
+
+@case("walk: random commands on ZFS and NFS", lasts=500)
+def on_zfs_and_nfs(new_site: Any) -> None:
+    take_walk(new_site, True, walk_hosts.NAS_ON_NFS)

@@ -129,7 +129,8 @@ def describe(path: str) -> tuple[str, stamps.Contents, str, str]:
 
 def images(folders: list[str], ignored: str) -> dict[str, Any]:
     """A backing volume without a link counts as an image of its own, and so shows as stray."""
-    paths = [str(path) for folder in folders for path in sorted(Path(folder).glob("*"))]
+    paths = [str(path) for folder in folders for path in sorted(Path(folder).glob("*"))
+             if path.name != ".essaim-storage"]
     paths += sorted(volumes().keys() - set(map(backing, paths)))
     return {path: describe(path) for path in paths if not re.fullmatch(ignored, path)}
 

@@ -1,4 +1,4 @@
-"""The site on the hosts of tests/lab/walk_hosts.py: `ssd` is a thin pool or ZFS, and `nas` is DRBD on top of it."""
+"""The site on the hosts of tests/lab/walk_hosts.py: `ssd` is a thin pool or ZFS, and `nas` is DRBD on it, or NFS."""
 import base64
 import hashlib
 import json
@@ -14,7 +14,7 @@ from cluster import expect, wait_for
 from lab_probe import REPLICATED_SNAPSHOT
 from pool_hosts import ZVOLS
 from probe_port import ProbePort
-from walk_hosts import COMMON, NODES, probe_socket
+from walk_hosts import COMMON, NAS_FOLDER, NODES, probe_socket
 
 HERE = Path(__file__).parent
 REPOSITORY = json.loads((HERE / "repository.json").read_text())
@@ -48,7 +48,7 @@ class LabSite:
             host.put(f"{PROBE}/{name}", (HERE / name).read_bytes())
         host.sh(f"systemd-run -u walk-probe python3 {PROBE}/lab_probe.py")
         host.sh("ip link add br0 up type bridge")
-        for path in self.folders:
+        for path in (*self.folders, NAS_FOLDER):
             host.sh(f"mkdir -p {path} {path}-mount; mount --bind {path} {path}-mount && ln -sfn {path} {path}-link")
 
     def add_repository(self) -> None:
@@ -112,7 +112,7 @@ class LabSite:
 
     def images(self) -> list[Image]:
         found = self.machines.at_once(
-            lambda host: self.call(f"n{host.number}", "images", [MIRROR, *self.folders], STATE_VOLUME))
+            lambda host: self.call(f"n{host.number}", "images", [MIRROR, NAS_FOLDER, *self.folders], STATE_VOLUME))
         images, self.identities = {}, {}
         for node, name in NODES.items():
             for path, (identity, *details) in found[name].items():
@@ -120,7 +120,8 @@ class LabSite:
                 holder = "" if mirrored or path.startswith(COMMON) else node
                 first, second = (rows.get(path) for rows in found.values())
                 expect(holder or first == second, f"both hosts have the same {path}: {first}, {second}")
-                storage = "nas" if mirrored else "ssd" if path.startswith(self.pool) else ""
+                on_nas = mirrored or path.startswith(NAS_FOLDER)
+                storage = "nas" if on_nas else "ssd" if path.startswith(self.pool) else ""
                 images[holder, path] = Image(identity, holder, storage, path, *details)
                 self.identities[node, path] = self.identities[holder, path] = identity
         return list(images.values())
