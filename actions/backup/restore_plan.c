@@ -20,6 +20,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/network/networks.h"
@@ -459,11 +460,14 @@ static int list_disks(struct restorer *r)
 {
 	const json_t *disks = json_object_get(r->manifest, "disks"),
 		     *excluded = json_object_get(r->manifest, "excluded");
-	int status = 0;
 	r->disks.source = r->disks.target = r->place.node.id;
 	r->disks.move = r->place.row != NULL && !r->leaves_dead_host;
 	r->disks.keeps_volumes = true;
 	vm_uuid_text(&r->definition.vm.uuid, r->disks.owner);
+	int status = revert_refuse_owner(r->context->view, r->disks.owner, r->why);
+	if (r->place.row != NULL && view_level(r->context->view) >= HISTORY_LEVEL)
+		state_list_firmware(&r->present,
+		                    &r->disks); /* It is staged even if no state is kept. */
 	for (size_t i = 0; status == 0 && i < json_array_size(disks); i++)
 		status = add_disk(r, json_array_get(disks, i));
 	for (size_t i = 0; status == 0 && i < json_array_size(excluded); i++)

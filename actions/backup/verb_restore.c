@@ -494,8 +494,9 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		       machine_rows(context, out, why);
 	if (view_level(context->view) < HISTORY_LEVEL)
 		disks_report_interruption(&list, why);
-	return !is_in_place(context) || leaves_dead_host(context) ||
-	       revert_record_interruption(context, &list, &list, out, why);
+	list.remnant = leaves_dead_host(context);
+	return !is_in_place(context) ||
+	       revert_record_interruption(context, &list, NULL, &list, out, why);
 }
 
 static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)

@@ -22,8 +22,9 @@
 	     "It was renamed, its definition exceeds a limit, or an upgrade is not finished. It cannot be moved, and another " \
 	     "host would start the old definition.", \
 	     "essaim vm show {quoted}") \
-	CODE(168, VM_INTERRUPTED, HOST, WARNING, "the revert or restore {1} of '{detail}' was interrupted on {where}", \
-	     "The guest could start with the wrong data, so it cannot be started or changed until it is repaired.", \
+	CODE(168, VM_INTERRUPTED, HOST, WARNING, "the revert, restore or deletion {1} of '{detail}' was interrupted on {where}", \
+	     "Its disks, or those of a kept state, may have other names. A guest that could start with the wrong data " \
+	     "cannot be started or changed until it is repaired.", \
 	     "essaim vm revert {quoted} --repair") \
 	CODE(135, VM_EMULATED, HOST, INFO, "{where} emulates {1} of its virtual machines without KVM, such as '{detail}'", \
 	     "They are many times slower, and some systems do not boot. A machine that was made on a host without KVM stays " \

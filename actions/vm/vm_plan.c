@@ -237,7 +237,9 @@ static int not_ours_yet(const struct engine_view *view, const struct vm_definiti
 		            strcmp(kept.row.name, vm->name) != 0 ? ", with the same uuid" : "", SHELL_WORD(kept.row.name));
 		return -EEXIST;
 	}
-	return 0;
+	char uuid[VM_UUID_TEXT];
+	vm_uuid_text(&vm->uuid, uuid);
+	return definition->has_uuid ? revert_refuse_owner(view, uuid, why) : 0;
 }
 
 int vm_definition_kept(const struct engine_view *view, const struct vm_definition *definition, struct step_why *why)

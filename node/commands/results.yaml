@@ -1002,6 +1002,7 @@ KeptStates:
     name: {type: string}
     uuid: {type: string}
     deleted: {type: boolean}
+    interrupted: {type: string, description: Why the states cannot be used or deleted before a repair}
     namesakes: {type: array, items: {type: string}, description: The UUIDs of former guests of that name with kept states}
     states:
       type: array
@@ -1018,7 +1019,7 @@ KeptStates:
           peer: {type: string, description: The other host that has the snapshot}
           whole: {type: boolean, description: False if a disk or the definition is missing or out of reach}
           firmware_lost: {type: boolean, description: 'The UEFI variables or TPM state of a snapshot are missing, or their host is gone.'}
-          unchecked: {type: boolean, description: The host of a snapshot could not look for its files}
+          unchecked: {type: boolean, description: The host of the state could not look for its files}
           out_of_reach: {type: boolean, description: The state needs a host that has left the cluster}
           age_ms: {type: integer}
           expires: {type: boolean}
@@ -1197,6 +1198,7 @@ Machine:
           when: {type: string, enum: [start, running, snapshot]}}
     io_error: {type: boolean}
     libvirt_name: {type: string}
+    interrupted: {type: string, description: Why it cannot be started or changed before a repair.}
     edited: {type: boolean, description: libvirt's definition differs from the recorded one.}
     ha_obstacles: {type: string}
     addresses: {type: array, items: {type: string}, description: 'Of a running guest, if its host has answered.'}

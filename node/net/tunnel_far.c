@@ -109,13 +109,13 @@ static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
 	struct status_view status;
 	gossip_status(t->all->body->gossip, &now, &status);
 	const struct step_context here = {.view = view, .self = status.self};
-	for (record.tag[0] = '\0'; snapshot_next(view, uuid, &record);) {
-		if (record.source != here.self && record.peer != here.self)
+	for (record.tag[0] = '\0'; kept_next_in_order(view, uuid, &record);) {
+		if ((record.source != here.self && record.peer != here.self) || !kept_next_file(view, &record, &(uint32_t){0}, path))
 			continue;
-		if (disks_folders_ready(&here, &record, true, &why) != STEP_OK)
+		if (disks_folders_ready(&here, &record, is_snapshot(&record), &why) != STEP_OK)
 			return why.text;
-		for (uint32_t cursor = 0; snapshot_next_file(&record, &cursor, path);) {
-			const struct disk_copy *disk = cursor <= record.count ? &record.disks[cursor - 1] : NULL;
+		for (uint32_t cursor = 0; kept_next_file(view, &record, &cursor, path);) {
+			const struct disk_copy *disk = is_snapshot(&record) && cursor <= record.count ? &record.disks[cursor - 1] : NULL;
 			evbuffer_add_printf(bufferevent_get_output(t->near), "%llu %s%c",
 			                    disk != NULL ? (unsigned long long)snapshot_least_length(disk) : 0, path, '\0');
 		}

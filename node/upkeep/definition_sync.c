@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/vm/definition/vm_options.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/verb_vm_sync.h"
@@ -161,6 +162,13 @@ uint32_t definition_sync_warnings(struct body *body, struct patient_vm *out, uin
 			continue;
 		out[count] = warning_of(body, view, &kept.row);
 		count += out[count].warning != 0;
+	}
+	static struct disk_list record; /* too large for the stack */
+	for (uint32_t cursor = 0; count < max && kept_next_interrupted(view, &cursor, &record);) {
+		out[count] = (struct patient_vm){.warning = DOCTOR_VM_INTERRUPTED,
+		                                 .status = (int64_t)kept_operation(&record)};
+		count += record.remnant && record.source == self &&
+		         state_guest_name(view, &record, out[count].name);
 	}
 	return count;
 }

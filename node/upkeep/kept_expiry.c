@@ -49,7 +49,9 @@ static void request_deletion(struct body *body, const struct disk_list *kept)
 		return;
 	}
 	arguments_add(&arguments, "volume", kept->tag);
-	arguments_add(&arguments, kept->interrupted ? "forget" : "expired", "yes");
+	arguments_add(&arguments, "expired", "yes");
+	if (kept->interrupted)
+		arguments_add(&arguments, "forget", "yes");
 	vm_ask_operation(body, "volume", "confirm", &arguments, patience);
 }
 

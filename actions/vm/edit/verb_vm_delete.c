@@ -22,6 +22,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_leave.h"
@@ -160,7 +161,9 @@ static int choose(struct deletion *d, struct step_why *why)
 			                                 : NULL);
 	}
 	consider_state_volume(d);
-	r = check_machine(d, &vm, why);
+	r = revert_refuse_owner(d->context->view, list.owner, why);
+	if (r == 0)
+		r = check_machine(d, &vm, why);
 	if (r != 0)
 		return r;
 	r = sources_may_go(d->context, &list, why);
@@ -290,16 +293,25 @@ static void advise_confirm(uint64_t operation, struct step_why *why)
 	            (unsigned long long)operation);
 }
 
+static bool record_interruption(CONTEXT, struct verb_changes *out, struct step_why *why)
+{
+	if (view_level(context->view) < HISTORY_LEVEL) {
+		disks_report_interruption(&list, why);
+		return true;
+	}
+	for (uint32_t i = 0; i < list.count; i++)
+		list.disks[i].to = (struct disk_end){.kind = DISK_DEVICE, .path = NO_SOURCE};
+	return revert_record_interruption(context, &list, NULL, NULL, out, why);
+}
+
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
 	static struct disk_list earlier; /* too large for the stack */
 	uint64_t version = 0;
-	if (!memo_is_committed(context->memo)) {
-		if (state != OPERATION_UNDONE && disks_of(context, &list))
-			disks_report_interruption(&list, why);
-		return true;
-	}
+	if (!memo_is_committed(context->memo))
+		return state == OPERATION_UNDONE || !disks_of(context, &list) ||
+		       record_interruption(context, out, why);
 	const struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || !disks_of(context, &list))
 		return false;

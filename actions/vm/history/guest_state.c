@@ -207,6 +207,16 @@ bool need_is_kept_firmware(const struct vm_need *need)
 	       !disk_path_is_device(need->source);
 }
 
+void state_list_firmware(const struct vm_seen *vm, struct disk_list *list)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need_is_kept_firmware(&need))
+			say(list->firmware[need.kind == NEED_TPM], DISK_PATH_SIZE, "%s",
+			    need.source);
+	}
+}
+
 static void tag_file(const struct plan_context *context, node_id node, struct disk_end *end)
 {
 	static struct disk_list record; /* Both are too large for the stack. */
@@ -289,13 +299,11 @@ static struct bytes describe(const struct plan_context *context, const struct vm
 	for (uint32_t cursor = 0; vm_needs_next(&vm.needs, &cursor, &need);) {
 		if (!vm_need_at_next_start(&need))
 			continue;
-		if (need_is_kept_firmware(&need))
-			say(list->firmware[need.kind == NEED_TPM], DISK_PATH_SIZE, "%s",
-			    need.source);
 		if (need.kind == NEED_DISK && strcmp(need.label, FOLDER_LABEL) != 0 &&
 		    !add_disk(context, list, &need, &state))
 			return text_bytes("");
 	}
+	state_list_firmware(&vm, list);
 	vm_needs_walk(row->definition, note_format, &state);
 	return state_encode(&state);
 }

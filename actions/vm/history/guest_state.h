@@ -82,6 +82,7 @@ bool path_is_hypervisor_state(const char *path);
 const char *need_is_not_own(const struct vm_need *need);
 /* Whether these are UEFI variables or TPM state of which a state keeps a copy. */
 bool need_is_kept_firmware(const struct vm_need *need);
+void state_list_firmware(const struct vm_seen *vm, struct disk_list *list);
 
 /* ---- actions/vm/disk_release.c ---- */
 

@@ -20,7 +20,7 @@ static bool is_local_disk(const struct disk_end *disk)
 	return !disk->shared && disk->kind != DISK_DEVICE && !path_is_hypervisor_state(disk->path);
 }
 
-static bool has_local_disks(const struct disk_list *kept)
+bool kept_has_local_disks(const struct disk_list *kept)
 {
 	for (uint32_t i = 0; i < kept->count; i++) {
 		if (is_local_disk(&kept->disks[i].from))
@@ -48,7 +48,7 @@ node_id kept_stand_in(const struct engine_view *view, const struct disk_list *ke
 	struct engine_member host;
 	if (view_level(view) < HISTORY_LEVEL || !has_shared_disks(kept) ||
 	    (view_member_by_id(view, kept->source, &host) &&
-	     (!leave_surely_off(view, host.id) || has_local_disks(kept))))
+	     (!leave_surely_off(view, host.id) || kept_has_local_disks(kept))))
 		return 0;
 	for (uint32_t i = 0; view->member(view->context, i, &host); i++) {
 		if (host.state != UNREACHABLE && host.role != ROLE_WITNESS &&
@@ -88,7 +88,7 @@ bool kept_is_stranded(const struct engine_view *view, const struct disk_list *ke
 	if (other_hosts_may_reach(kept) && former_host_may_run(view, kept))
 		return true;
 	return !view_member_by_id(view, kept->source, &host) &&
-	       (has_local_disks(kept) || !has_shared_disks(kept) ||
+	       (kept_has_local_disks(kept) || !has_shared_disks(kept) ||
 	        !leave_surely_off(view, kept->source));
 }
 

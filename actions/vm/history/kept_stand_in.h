@@ -20,5 +20,7 @@ bool kept_can_expire(const struct engine_view *view, const struct disk_list *kep
 node_id kept_stand_in(const struct engine_view *view, const struct disk_list *kept);
 /* Makes that host the source, and leaves out what is not shared. */
 void kept_hand_over(const struct engine_view *view, node_id host, struct disk_list *kept);
+/* Its definition, UEFI variables and TPM state do not count. */
+bool kept_has_local_disks(const struct disk_list *kept);
 
 #endif

@@ -32,7 +32,7 @@
 #define REVERT_COPIES "copies"
 
 /*
- * Positions among the targets. If the guest was deleted or its host is dead, OLDER is the only
+ * Positions among the targets. If the guest was deleted or its host is dead, all are the same
  * host. READER is OLDER again, since a copy needs what an earlier leg has found. 2 is
  * DRBD_DISKS_PEER. FINISHER is OLDER too: its leg begins once the ledger has the commit.
  */
@@ -101,8 +101,6 @@ struct disk_copy *revert_returning_copy(uint32_t index);
 /* Loads, and gives the guest's row after the revert, as revert_rewrite does. */
 struct vm_row *revert_new_row(CONTEXT, struct step_why *why);
 bool revert_is_of_deleted(CONTEXT);
-/* Adds how to rename the kept disks of `list` back, in case they have returned. */
-void revert_report_returning(const struct disk_list *list, struct step_why *why);
 bool revert_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why);
 

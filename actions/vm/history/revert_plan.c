@@ -12,6 +12,7 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/history/revert.h"
 #include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/vm_portable.h"
@@ -406,6 +407,8 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 	struct revert *r = &revert;
 	int status = choose_state(context, why);
 	if (status == 0)
+		status = revert_refuse_owner(context->view, r->record.owner, why);
+	if (status == 0)
 		status = choose_place(r);
 	if (status != 0)
 		return status;
@@ -431,7 +434,7 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 		return REFUSE(-EFBIG, "its definition and the names of its disks exceed the limit "
 		                      "of 56 KiB: essaim help vm detach");
 	why->text[0] = '\0';
-	if (r->place.leaves == LEAVE_ASKED) /* FINISHER then means the last target. */
+	while (out->target_count < FINISHER) /* FINISHER then means the last target. */
 		out->targets[out->target_count++] = r->place.node.id;
 	if (!is_snapshot(&r->record))
 		return plan_state_volume(r, reverted, out);

@@ -254,17 +254,6 @@ static bool place_guest(CONTEXT, struct verb_changes *out, struct step_why *why)
 
 /* ---- an interruption ---- */
 
-void revert_report_returning(const struct disk_list *list, struct step_why *why)
-{
-	struct step_why line;
-	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		verdict_why(&line, STEP_OK, "if the kept disk %s is now %s, rename it back",
-		            disk->from.path, disk->to.path);
-		if (strcmp(disk->from.path, disk->to.path) != 0)
-			say_more(why->text, sizeof why->text, line.text);
-	}
-}
-
 /* Takes the disk that returns to that path out of `returning`, and gives its origin. */
 static struct disk_end take_occupant(const struct disk_end *own)
 {
@@ -285,17 +274,12 @@ static bool record_interruption(CONTEXT, struct verb_changes *out, struct step_w
 	bool copied = volume_memo_is(context, REVERT_COPIES, "yes");
 	if (!read_lists(context))
 		return false;
-	if (leave_read(context->memo).proof != LEAVE_ASKED) {
-		verdict_why(why, STEP_OK, "the guest was not reverted: repeat the command");
-		if (!copied)
-			revert_report_returning(returning, why);
-		return true;
-	}
-	for (uint32_t i = 0; i < leaving->count; i++)
+	leaving->remnant = leave_read(context->memo).proof != LEAVE_ASKED;
+	for (uint32_t i = 0; leaving->move && i < leaving->count; i++)
 		leaving->disks[i].to = take_occupant(&leaving->disks[i].from);
 	memcpy(returning->tag, leaving->tag, sizeof returning->tag);
-	returning->reverts = true;
-	return revert_record_interruption(context, leaving, copied ? copies : returning, out, why);
+	return revert_record_interruption(context, leaving, returning, copied ? copies : NULL, out,
+	                                  why);
 }
 
 bool revert_rows(CONTEXT, enum operation_state state, struct verb_changes *out,

@@ -123,11 +123,17 @@ bool snapshot_locate(const struct plan_context *context, struct disk_list *recor
 	return snapshot_drop_lost(context->view, context->now_wall, record);
 }
 
+bool kept_volume_is_lost(const struct engine_view *view, instant now_wall,
+                         const struct disk_list *record, const char *path)
+{
+	return is_reported_by_now(record, now_wall) &&
+	       logical_volume_is_absent(view, record->source, path);
+}
+
 bool snapshot_volume_is_lost(const struct engine_view *view, instant now_wall,
                              const struct disk_list *record, const struct disk_copy *disk)
 {
-	return is_reported_by_now(record, now_wall) &&
-	       logical_volume_is_absent(view, record->source, disk->to.path) &&
+	return kept_volume_is_lost(view, now_wall, record, disk->to.path) &&
 	       (!snapshot_replicates(disk) ||
 	        logical_volume_is_absent(view, record->peer, disk->to.path));
 }
@@ -277,13 +283,18 @@ const struct disk_copy *snapshot_disk(const struct disk_list *record,
 	return NULL;
 }
 
-bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
-                        char out[DISK_KEPT_PATH_SIZE])
+/* Only a snapshot records whether its guest had UEFI variables and TPM state yet. */
+bool kept_next_file(const struct engine_view *view, const struct disk_list *record,
+                    uint32_t *cursor, char out[DISK_KEPT_PATH_SIZE])
 {
-	while (*cursor < record->count + FIRMWARE_MAX) {
+	if (is_snapshot(record) && record->remnant)
+		return false;
+	while (*cursor < record->count + (is_snapshot(record) ? FIRMWARE_MAX : 0)) {
 		uint32_t i = (*cursor)++;
-		if (i < record->count && is_asked_about(&record->disks[i].to))
-			return disk_kept_path(record, i, out);
+		if (i < record->count && is_asked_about(kept_end(record, i)) &&
+		    kept_present_path(view, record, i, out) &&
+		    (is_snapshot(record) || !path_is_hypervisor_state(out)))
+			return true;
 		if (i >= record->count && record->firmware[i - record->count][0] != '\0') {
 			disk_kept_name(record->firmware[i - record->count], record->tag, out);
 			return true;

@@ -74,9 +74,12 @@ void snapshot_reduce_to_peer(struct disk_list *record);
 /* The copy that it has of the drive with that label, or NULL. */
 const struct disk_copy *snapshot_disk(const struct disk_list *record,
                                       const struct guest_state *state, const char *label);
-/* The paths of its copies that are files, folders or in a pool. Start with *cursor = 0. */
-bool snapshot_next_file(const struct disk_list *record, uint32_t *cursor,
-                        char out[DISK_KEPT_PATH_SIZE]);
+/* For any kept state: the logical volume at that path is absent from its host's report. */
+bool kept_volume_is_lost(const struct engine_view *view, instant now_wall,
+                         const struct disk_list *record, const char *path);
+/* The paths that any kept state has in folders or pools. Start with *cursor = 0. */
+bool kept_next_file(const struct engine_view *view, const struct disk_list *record,
+                    uint32_t *cursor, char out[DISK_KEPT_PATH_SIZE]);
 /* Makes that copy the source of `disk`. */
 void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk);
 /* Appends a suffix that no other plan gives to that path. */

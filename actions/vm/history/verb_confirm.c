@@ -332,7 +332,7 @@ static int plan_for(const struct plan_context *context, const char *title, const
 			continue;
 		}
 		older++;
-		int status = revert_refuse_owner(context->view, &kept, why);
+		int status = revert_refuse_owner(context->view, kept.owner, why);
 		if (status == 0 && chosen < RECORDS_MAX)
 			status = check_unused(context, title, out, why);
 		if (status != 0)

@@ -90,11 +90,11 @@ static JUDGE(is_undefined)
 		return STEP_FAILED;
 	return vm_was_missing(context, why) == STEP_OK
 	           ? STEP_OK
-	           : verdict_why(why, STEP_FAILED,
-	                         "its host has a definition of this guest. If a fail-over or an "
-	                         "interrupted revert has left it, "
-	                         "remove it there with virsh undefine --keep-nvram --keep-tpm, and "
-	                         "try again. Otherwise: essaim help vm adopt");
+	           : verdict_why(
+			 why, STEP_FAILED,
+			 "its host has a definition of this guest. If a fail-over has left it, "
+			 "remove it there with virsh undefine --keep-nvram --keep-tpm, and "
+			 "try again. Otherwise: essaim help vm adopt");
 }
 
 static BUILD(recover)

@@ -7,6 +7,7 @@
 #include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -27,7 +28,7 @@ void vm_described(const struct engine_view *view, const struct vm_row *row, stru
 		*out = (struct vm_seen){.uuid = row->uuid};
 		memcpy(out->name, row->name, sizeof out->name);
 	}
-	if (out->needs.state == NEEDS_ABSENT)
+	if (out->needs.state == NEEDS_ABSENT || revert_interrupted_on_host(view, row) != 0)
 		vm_needs_written(row->definition, &out->needs);
 	else if (out->needs.state == NEEDS_PARTIAL)
 		vm_needs_walk(row->definition, add_written, &out->needs);

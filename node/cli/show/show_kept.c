@@ -120,7 +120,9 @@ void show_history(const struct invocation *in, const json_t *result)
 		printf("No earlier state is kept.\n");
 	else
 		show_states(json_member(result, "states"));
-	if (json_truth(result, "deleted") && !can_revert_to_any(json_member(result, "states")))
+	if (json_member(result, "interrupted") != NULL)
+		show_notice("%s", json_text(result, "interrupted"));
+	else if (json_truth(result, "deleted") && !can_revert_to_any(json_member(result, "states")))
 		show_notice("the machine no longer exists, and no revert can bring it back; for "
 		            "its disks: essaim volume kept");
 	else if (json_truth(result, "deleted"))

@@ -166,6 +166,10 @@ static void show_needs(const json_t *row)
 static void show_edits(const json_t *row)
 {
 	const char *name = json_text(row, "libvirt_name");
+	if (json_member(row, "interrupted") != NULL) {
+		show_field("blocked", "%s", json_text(row, "interrupted"));
+		return;
+	}
 	if (!json_truth(row, "edited") || strcmp(placed_text(row), "here") != 0)
 		return;
 	show_field("edited", "%s in libvirt, and the cluster has not recorded that:",

@@ -63,7 +63,7 @@
 		.noun = "vm", .verb = "revert", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {{"to", "ID", "to", OPTION_TEXT, NULL, "a state that 'vm history' lists, or the name of a snapshot"},
-			    {"repair", NULL, "repair", OPTION_FLAG, NULL, "undo or complete a revert or restore that was interrupted"},
+			    {"repair", NULL, "repair", OPTION_FLAG, NULL, "undo or complete an interrupted revert, restore or deletion"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the machine's name again"},
 			    DETACH, DRY_RUN},
 		.summary = "return a machine to a snapshot or another kept state",

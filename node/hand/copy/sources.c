@@ -192,11 +192,21 @@ void sources_recover(const struct disk_list *list)
 	firmware_recover(list);
 }
 
+/* Once a copy of a snapshot's disk is deleted, another disk can take the name that it had. */
+static bool is_another_disk(const struct disk_list *list, const struct disk_copy *disk)
+{
+	struct new_disk copy = {.list = list, .disk = disk, .end = &disk->to};
+	memcpy(copy.tag, disk->to.tag, sizeof copy.tag);
+	folder_of(disk->to.path, copy.folder);
+	return is_snapshot(list) && strncmp(copy.tag, list->tag, strlen(list->tag)) == 0 &&
+	       !driver_of(copy.end)->is_published(&copy);
+}
+
 void sources_unrecover(const struct disk_list *list)
 {
 	firmware_unrecover(list);
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		if (!exists(&disk->from) && exists(&disk->to))
+		if (!exists(&disk->from) && exists(&disk->to) && !is_another_disk(list, disk))
 			driver_of(&disk->from)->rename(disk->to.path, disk->from.path);
 	}
 }
@@ -213,7 +223,8 @@ void sources_roll_back(const struct disk_list *list)
 			driver_of(own)->rename(own->path, aside->path);
 		driver_of(own)->rename(kept, own->path);
 	}
-	sources_observe(list);
+	if (list->deleted[0] == '\0')
+		sources_observe(list);
 	firmware_delete(list);
 }
 

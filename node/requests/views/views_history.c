@@ -1,10 +1,11 @@
 /*
- * views_history.c: `vm history`. Snapshots last for years, so their copies are checked: logical
- * volumes in the hosts' reports, and files by a question to their hosts.
+ * views_history.c: `vm history`. The kept disks are checked: logical volumes in the hosts' reports,
+ * and files by a question to their hosts.
  */
 #include <errno.h>
 #include <string.h>
 
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/history/snapshot.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -22,7 +23,7 @@ struct history {
 
 static struct disk_list record; /* large, and used for the length of one call */
 
-/* ---- the copies of a snapshot ---- */
+/* ---- the kept disks ---- */
 
 static bool lists_text(const json_t *list, const char *text)
 {
@@ -52,11 +53,18 @@ static enum copy_presence find_in_answers(const void *history, node_id host,
 	return lists_text(missing, copy->path) ? COPY_ABSENT : COPY_PRESENT;
 }
 
-static bool has_files(void)
+static bool has_files(const struct history *h)
 {
 	char path[DISK_KEPT_PATH_SIZE];
-	return is_snapshot(&record) && !record.remnant &&
-	       snapshot_next_file(&record, &(uint32_t){0}, path);
+	return kept_next_file(h->view, &record, &(uint32_t){0}, path);
+}
+
+static bool kept_disk_is_lost(const struct history *h, const struct disk_location *at)
+{
+	static struct disk_list owner; /* too large for the stack */
+	return kept_find(h->view, at->record, &owner) && !is_snapshot(&owner) &&
+	       (lists_text(missing_on(h, owner.source), at->path) ||
+	        kept_volume_is_lost(h->view, h->now_wall, &owner, at->path));
 }
 
 static bool copy_is_lost(const struct history *h, const struct disk_copy *copy)
@@ -68,8 +76,7 @@ static bool copy_is_lost(const struct history *h, const struct disk_copy *copy)
 static bool firmware_is_missing(const struct history *h)
 {
 	char path[DISK_KEPT_PATH_SIZE];
-	for (uint32_t cursor = record.count;
-	     is_snapshot(&record) && snapshot_next_file(&record, &cursor, path);) {
+	for (uint32_t cursor = record.count; kept_next_file(h->view, &record, &cursor, path);) {
 		if (lists_text(missing_on(h, record.source), path) &&
 		    (record.peer == 0 || lists_text(missing_on(h, record.peer), path)))
 			return true;
@@ -97,7 +104,7 @@ static bool list_state_disks(const struct history *h, const struct guest_state *
 	bool complete = true;
 	for (const struct state_disk *disk = state->disks; disk < state->disks + state->count;
 	     disk++) {
-		bool lost = !state_locate(h->view, disk, &at) ||
+		bool lost = !state_locate(h->view, disk, &at) || kept_disk_is_lost(h, &at) ||
 		            copy_is_lost(h, snapshot_disk(&record, state, disk->label));
 		const char *contents = lost                                 ? "lost"
 		                       : at.record[0] == '\0'               ? "present"
@@ -142,7 +149,8 @@ static json_t *state_json(const struct history *h)
 	bool firmware_dropped = snapshot_drop_lost(view, h->now_wall, &record);
 	bool firmware_missing = firmware_is_missing(h),
 	     has_state = state_of_record(view, &record, &state);
-	bool complete = has_state && list_state_disks(h, &state, disks);
+	bool complete =
+	    has_state && list_state_disks(h, &state, disks) && !revert_has_displaced(view, &record);
 	if (!has_state)
 		list_record_disks(view, disks);
 	bool out_of_reach = !view_member_by_id(view, record.source, &host) &&
@@ -159,7 +167,7 @@ static json_t *state_json(const struct history *h)
 	json_object_update_new(row, kept_record_json(view, &record, h->now_wall));
 	if (firmware_dropped || firmware_missing)
 		json_object_set_new(row, "firmware_lost", json_true());
-	if (has_files() && missing_on(h, record.source) == NULL)
+	if (has_files(h) && missing_on(h, record.source) == NULL)
 		json_object_set_new(row, "unchecked", json_true());
 	return row;
 }
@@ -203,9 +211,12 @@ static void answer(struct client *client, const json_t *answers)
 		    !lists_text(namesakes, record.owner))
 			json_array_append_new(namesakes, json_string(record.owner));
 	}
+	struct step_why why;
+	bool interrupted = revert_refuse_owner(h.view, h.owner, &why) != 0;
 	client_done(client,
-	            json_pack("{s:s, s:s, s:b, s:o, s:o}", "name", guest.row.name, "uuid", h.owner,
-	                      "deleted", !exists, "states", states, "namesakes", namesakes));
+	            json_pack("{s:s, s:s, s:b, s:o, s:o, s:s*}", "name", guest.row.name, "uuid",
+	                      h.owner, "deleted", !exists, "states", states, "namesakes", namesakes,
+	                      "interrupted", interrupted ? why.text : NULL));
 }
 
 void verb_vm_history(struct client *client, const json_t *args)
@@ -216,9 +227,9 @@ void verb_vm_history(struct client *client, const json_t *args)
 	if (!find_guest(client, &h))
 		return;
 	json_t *hosts = json_object();
-	for (record.tag[0] = '\0'; snapshot_next(h.view, h.owner, &record);) {
+	for (record.tag[0] = '\0'; kept_next_in_order(h.view, h.owner, &record);) {
 		const node_id holders[] = {record.source, record.peer};
-		for (size_t i = 0; i < 2 && has_files(); i++) {
+		for (size_t i = 0; i < 2 && has_files(&h); i++) {
 			if (view_member_by_id(h.view, holders[i], &host))
 				json_object_set_new(hosts, host.name, json_string(h.owner));
 		}

@@ -13,6 +13,7 @@
 #include "actions/backup/last_backup.h"
 #include "actions/storage/disk_list.h"
 #include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/replicas/fast_failover.h"
 #include "node/body_clock.h"
 #include "proto/codec/codec_registry.h"
@@ -233,6 +234,8 @@ static void add_details(struct gathering *a, const struct vm_seen *vm, const str
 	json_object_update_new(line, placement_json(view, &kept.row));
 	json_object_set_new(line, "libvirt_name", json_string(vm->name));
 	json_object_set_new(line, "edited", json_boolean(vm->digest != 0 && !vm_is_recorded(&kept.row, vm->digest, &why)));
+	if (revert_refuse_interrupted(view, &kept.row, &why) != 0)
+		json_object_set_new(line, "interrupted", json_string(why.text));
 	if (!kept.row.restart)
 		return;
 	if (vm_can_fail_over(view, &kept.row, &why) && kept.row.fast_armed && !kept.row.fast)

@@ -3,7 +3,7 @@ import { useResource } from "../api/resources";
 import { Action } from "../commands/Action";
 import { duration } from "../shared/format";
 import { Menu } from "../shared/Menu";
-import { Badge, Card } from "../shared/parts";
+import { Badge, Card, Note } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { Table } from "../shared/Table";
@@ -39,11 +39,12 @@ function Disks({ state }: { state: KeptState }) {
 }
 
 export const useKeptStates = (name: string) =>
-  useResource<{ states: KeptState[] }>(url`/v1/vms/${name}/states`, { on: /^operation-end/ });
+  useResource<{ states: KeptState[]; interrupted?: string }>(url`/v1/vms/${name}/states`, { on: /^operation-end/ });
 
 export function KeptStates({ guest }: { guest: Guest }) {
   const { name } = guest, loaded = useKeptStates(name);
-  return <Card title="Earlier states"><Await loaded={loaded}>{({ states }) =>
+  return <Card title="Earlier states"><Await loaded={loaded}>{({ states, interrupted }) => <>
+    {interrupted && <Note tone="bad">{interrupted}</Note>}
     <Table name={`states of ${name}`} rows={states.filter(({ snapshot }) => !snapshot)} keyOf={({ id }) => id}
       empty="None is kept. A restore, a revert or a move of disks keeps the state that it replaces." columns={[
         AGE,
@@ -57,8 +58,8 @@ export function KeptStates({ guest }: { guest: Guest }) {
           <Action command="volume confirm" label="Delete…" title={`Delete the state ${id}`} verb="Delete"
             args={{ volume: id }} fields={[]} />
         </Menu> },
-      ]} />}
-  </Await></Card>;
+      ]} />
+  </>}</Await></Card>;
 }
 
 export function Snapshots({ guest }: { guest: Guest }) {

@@ -1,4 +1,4 @@
-"""A host dies while a revert or a restore replaces a guest's disks, definition and firmware."""
+"""A host dies while a revert, a restore or a deletion replaces a guest's disks, definition and firmware."""
 import contextlib
 from pathlib import Path
 from typing import Any, Iterator
@@ -89,6 +89,14 @@ def host_returns(s: Site) -> None:
 
 def repair(s: Site, name: str = "web") -> None:
     run(s, "vm", "revert", name, "--repair", "--confirm", name)
+
+
+def latest_state(s: Site, name: str) -> str:
+    return str(s.c.essaim(3, "vm", "history", name)["states"][-1]["id"])
+
+
+def is_whole(s: Site, name: str, state: str) -> bool:
+    return any(row["id"] == state and row["whole"] for row in s.c.essaim(3, "vm", "history", name)["states"])
 
 
 def has_failed(s: Site, name: str, number: str) -> None:
@@ -243,17 +251,111 @@ def older_state(clusters: list[Any]) -> None:
                   "delete gone --confirm gone"):
         name = words.split()[1]
         run(s, "vm", *words.split())
-        states[name] = str(s.c.essaim(3, "vm", "history", name)["states"][-1]["id"])
+        states[name] = latest_state(s, name)
     with until_host_dies(s):
         numbers = {name: revert_until(s, name, "define", f"vm revert --to {state}") for name, state in states.items()}
-    outcomes = {name: s.outcome(number)[1] for name, number in numbers.items()}
-    host_returns(s)
-    for name in ("moved", "away"):
-        refused(s, "volume", "confirm", states[name], says="--repair")
+    for name, number in numbers.items():
+        has_failed(s, name, number)
+        expect(not is_whole(s, name, states[name]) or name == "gone", f"the kept disk of '{name}' may be renamed")
+    for name in ("away", "moved"):
         repair(s, name)
-    refused(s, "vm", "revert", "gone", "--to", states["gone"], "--confirm", "gone", says="--keep-tpm", dry_run=False)
-    s.h[1].virsh("undefine", "gone", "--keep-nvram", "--keep-tpm")
+        run(s, "vm", "start", name, "--on", "n2")
+    host_returns(s)
+    refused(s, "vm", "adopt", "gone", "--node", "n1", says="--repair", dry_run=False)
     for name, state in states.items():
+        refused(s, "volume", "confirm", state, says="--repair")
+        refused(s, "vm", "revert", name, "--to", state, "--confirm", name, says="--repair")
+        expect("--repair" in s.c.essaim(3, "vm", "history", name)["interrupted"], "the history has the command")
+        repair(s, name)
+        expect(is_whole(s, name, state), f"the state of '{name}' is whole again")
+        if name != "gone":
+            run(s, "vm", "stop", name)
         revert(s, state, name)
-        expect(stamps(s, name) == ["newer"], f"'{name}' is back after: {outcomes[name]}")
+        expect(stamps(s, name) == ["newer"], f"'{name}' is back")
     expect(all_have(files, "its own"), "so is the deleted guest's firmware")
+
+
+@case("interrupted revert: a deleted guest keeps its firmware and its paths, before and after the commit", lasts=40)
+def deleted_guest(clusters: list[Any]) -> None:
+    s = site(clusters)
+    files = [*create_with_firmware(s, "early"), *create_with_firmware(s, "late")]
+    write_all(files, "its own")
+    for name in ("early", "late"):
+        run(s, "vm", "delete", name, "--confirm", name)
+    before = sorted(s.file(1, FOLDER).glob("early*"))
+    with until_host_dies(s):
+        numbers = {"early": revert_until(s, "early", "define"),
+                   "late": revert_until(s, "late", "delete", f"vm revert --to {latest_state(s, 'late')}")}
+    for name, number in numbers.items():
+        has_failed(s, name, number)
+    host_returns(s)
+    expect("--repair" in shown(s.h, "late")["interrupted"], "the committed revert has brought a blocked guest back")
+    repair(s, "late")
+    wait_for(lambda: "early" in s.c.found(3, "VM_INTERRUPTED", limit=120)["command"], "the doctor names it", 120, 1)
+    repair(s, "early")
+    expect(sorted(s.file(1, FOLDER).glob("early*")) == before, "the copy of the snapshot is deleted")
+    revert(s, latest_state(s, "early"), "early")
+    expect(all_have(files, "its own"), "both have their firmware")
+
+
+@case("interrupted revert: one that leaves a dead host blocks only the history, and a lost disk is shown", lasts=40)
+def away_from_dead_host(clusters: list[Any]) -> None:
+    s = site(clusters)
+    names = ("web", "forgotten")
+    for name in names:
+        run(s, "vm", "create", name, "--memory", "64M", "--disk", "1M@local", "--node", "n2")
+        run(s, "vm", "migrate", name, "--to", "n1")
+        stamp(s, name, "newer")
+    with until_host_dies(s):
+        states = {name: latest_state(s, name) for name in names}
+    gates = Path(s.c.folder, "gates")
+    gates.mkdir()
+    for name, state in states.items():
+        number = revert_until(s, name, "define", f"vm revert --to {state}")
+        s.c.essaim(3, "op", "cancel", number, "--abandon", check=False)
+        has_failed(s, name, number)
+    gates.rmdir()
+    expect("rename it back" in run(s, "volume", "confirm", number, "--forget"), "it says where the disk may be")
+    expect(not is_whole(s, "forgotten", states["forgotten"]), "the host does not find the kept disk")
+    host_returns(s)
+    refused(s, "vm", "delete", "web", "--confirm", "web", says="--repair")
+    run(s, "vm", "start", "web")
+    repair(s)
+    expect(is_whole(s, "web", states["web"]) and stamps(s, "web") == ["newer"], "both states are as before")
+
+
+@case("interrupted revert: a guest whose deletion was interrupted does not start without its firmware", lasts=25)
+def deletion(clusters: list[Any]) -> None:
+    s = site(clusters)
+    files = create_with_firmware(s, "web")
+    write_all(files, "its own")
+    create(s, "free", "vms")
+    with until_host_dies(s):
+        numbers = [revert_until(s, name, "keep", "vm delete") for name in ("web", "free")]
+    expect(all(s.outcome(number)[0] != 0 for number in numbers), "the deletions have failed")
+    run(s, "vm", "start", "free", "--on", "n2")
+    host_returns(s)
+    refused(s, "vm", "start", "web", says="the deletion")
+    repair(s)
+    expect(stamps(s, "web") == ["newer"] and all_have(files, "its own"), "the guest is as before")
+    run(s, "vm", "delete", "web", "--confirm", "web")
+
+
+@case("interrupted revert: a restore away from a dead host replaces no firmware before its commit", lasts=40)
+def restore_elsewhere(clusters: list[Any]) -> None:
+    s = Vault(clusters).add().s
+    write_all(create_with_firmware(s, "web"), "saved")
+    files = list(state_files(s.h, 2, "web", shown(s.h, "web")["uuid"]))
+    with until_host_dies(s):
+        run(s, "backup", "run", "web")
+    gates = Path(s.c.folder, "gates")
+    gates.mkdir()
+    number = revert_until(s, "web", "state", "backup restore --node n2")
+    s.c.essaim(3, "op", "cancel", number, "--abandon", check=False)
+    gates.rmdir()
+    has_failed(s, "web", number)
+    expect(not any(file.exists() for file in files), "the firmware is only staged")
+    repair(s)
+    expect(not list(s.file(2, FOLDER).glob("web*")), "the new disk is deleted")
+    run(s, "backup", "restore", "web", "--node", "n2", "--confirm", "web", node=2)
+    expect(all_have(files, "saved"), "the restore can be repeated")
