@@ -24,6 +24,7 @@ import stamps
 
 HERE = Path(__file__).parent
 REPLICATED_SNAPSHOT = re.compile(r"/essaim-\d+-op\d+\.kept-s[0-9a-f]+$")
+STORAGE_MARKS = (".essaim-storage", ".essaim-probe-")  # The second exists while a daemon tests the folder.
 PORT = "/dev/virtio-ports/walk"
 WRITING = threading.Lock()
 ON_ZFS = os.path.exists("/sbin/zfs")
@@ -130,7 +131,7 @@ def describe(path: str) -> tuple[str, stamps.Contents, str, str]:
 def images(folders: list[str], ignored: str) -> dict[str, Any]:
     """A backing volume without a link counts as an image of its own, and so shows as stray."""
     paths = [str(path) for folder in folders for path in sorted(Path(folder).glob("*"))
-             if path.name != ".essaim-storage"]
+             if not path.name.startswith(STORAGE_MARKS)]
     paths += sorted(volumes().keys() - set(map(backing, paths)))
     return {path: describe(path) for path in paths if not re.fullmatch(ignored, path)}
 
