@@ -22,7 +22,7 @@
 	     "It was renamed, its definition exceeds a limit, or an upgrade is not finished. It cannot be moved, and another " \
 	     "host would start the old definition.", \
 	     "essaim vm show {quoted}") \
-	CODE(168, VM_INTERRUPTED, HOST, WARNING, "the revert, restore or deletion {1} of '{detail}' was interrupted on {where}", \
+	CODE(168, VM_INTERRUPTED, HOST, WARNING, "the revert, restore or deletion {1} of '{detail}' was interrupted", \
 	     "Its disks, or those of a kept state, may have other names. A guest that could start with the wrong data " \
 	     "cannot be started or changed until it is repaired.", \
 	     "essaim vm revert {quoted} --repair") \

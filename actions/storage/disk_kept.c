@@ -9,6 +9,9 @@
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
+#define INTERRUPTED "interrupted/"
+#define KEY_SIZE (REGISTRY_NAME_MAX + 1)
+
 static bool decode_any(const struct engine_view *view, struct bytes value, struct disk_list *out)
 {
 	if (!disk_list_decode(value, out))
@@ -76,21 +79,19 @@ bool kept_next_about(const struct engine_view *view, uint32_t *cursor, const cha
 	return false;
 }
 
-bool kept_next_interrupted(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
+bool kept_next_interrupted(const struct engine_view *view, const char *owner, uint32_t *cursor,
+                           struct disk_list *out)
 {
+	char prefix[KEY_SIZE];
 	struct registry_row row;
+	say(prefix, sizeof prefix, INTERRUPTED "%s", owner);
+	size_t size = strlen(prefix);
 	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
-		if (has_field(row.bytes, "\"interrupted\":") && decode_any(view, row.bytes, out))
+		if (row.name.size > size && memcmp(row.name.data, prefix, size) == 0 &&
+		    decode_any(view, row.bytes, out))
 			return true;
 	}
 	return false;
-}
-
-bool kept_find_interrupted(const struct engine_view *view, const char *owner, struct disk_list *out)
-{
-	struct registry_row row;
-	return view->row(view->context, REGISTRY_KEPT, text_bytes(owner), &row) &&
-	       decode_any(view, row.bytes, out) && out->interrupted;
 }
 
 bool kept_next_plain(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
@@ -213,10 +214,12 @@ static bool change_row(struct verb_changes *changes, const char *tag, struct byt
 	return true;
 }
 
-/* Every plan for a guest looks for its interrupted revert. */
-static const char *key_of(const struct disk_list *kept)
+/* Every plan for a guest looks for its interruptions, so their keys suffice to find them. */
+const char *kept_key(const struct disk_list *kept)
 {
-	return kept->interrupted ? kept->owner : kept->tag;
+	static char key[KEY_SIZE];
+	say(key, sizeof key, INTERRUPTED "%s/%s", kept->owner, kept->tag);
+	return kept->interrupted ? key : kept->tag;
 }
 
 bool kept_store(struct verb_changes *changes, const struct disk_list *kept, struct bytes state)
@@ -230,12 +233,12 @@ bool kept_store(struct verb_changes *changes, const struct disk_list *kept, stru
 		value[size++] = '\0';
 		memcpy(value + size, state.data, state.size);
 	}
-	return change_row(changes, key_of(kept), (struct bytes){value, size + state.size});
+	return change_row(changes, kept_key(kept), (struct bytes){value, size + state.size});
 }
 
 bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted)
 {
-	return deleted ? change_row(changes, key_of(kept), text_bytes(""))
+	return deleted ? change_row(changes, kept_key(kept), text_bytes(""))
 	               : kept_store(changes, kept, text_bytes(""));
 }
 

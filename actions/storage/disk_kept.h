@@ -26,10 +26,12 @@ bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_lis
 bool kept_next_plain(const struct engine_view *view, uint32_t *cursor, struct disk_list *out);
 bool kept_next_about(const struct engine_view *view, uint32_t *cursor, const char *const *texts,
                      struct disk_list *out);
-/* Only these two find the records of interrupted reverts, so nothing deletes their disks. */
-bool kept_next_interrupted(const struct engine_view *view, uint32_t *cursor, struct disk_list *out);
-bool kept_find_interrupted(const struct engine_view *view, const char *owner,
+/* Only this finds the records of interruptions, so nothing deletes their disks. `owner` may be "".
+ */
+bool kept_next_interrupted(const struct engine_view *view, const char *owner, uint32_t *cursor,
                            struct disk_list *out);
+/* The name of its row. Valid until the next call. */
+const char *kept_key(const struct disk_list *kept);
 /* A text that each record contains for which kept_is_of_operation holds. */
 void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1]);
 #define KEPT_TEXTS(...) ((const char *const[]){__VA_ARGS__, NULL})

@@ -33,6 +33,7 @@ actions_sources += files(
   'history/snapshot.c',
   'history/snapshot_plan.c',
   'history/state_names.c',
+  'history/verb_forget_interrupted.c',
   'history/verb_remove_snapshot.c',
   'history/verb_snapshot.c',
   'disk_sharing.c',

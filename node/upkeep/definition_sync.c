@@ -139,17 +139,35 @@ static struct patient_vm warning_of(struct body *body, const struct engine_view 
                                     const struct vm_row *row)
 {
 	struct step_why why;
-	struct patient_vm found = {.status = (int64_t)revert_interrupted_on_host(view, row)};
+	struct patient_vm found = {0};
 	const struct machine *machine = machine_of(body, row);
 	memcpy(found.name, row->name, sizeof row->name);
-	if (found.status != 0)
-		found.warning = DOCTOR_VM_INTERRUPTED;
-	else if (machine != NULL && machine->io_error)
+	if (machine != NULL && machine->io_error)
 		found.warning =
 		    vm_is_container(&row->uuid) ? DOCTOR_CT_READ_ONLY : DOCTOR_VM_IO_ERROR;
-	else if (machine != NULL && !vm_is_recorded(row, machine->digest, &why))
+	else if (machine != NULL && !vm_is_recorded(row, machine->digest, &why) &&
+	         revert_interrupted_on_host(view, row) == 0)
 		found.warning = DOCTOR_VM_EDITED;
 	return found;
+}
+
+/* The master reports them, because their hosts may be dead. */
+static uint32_t list_interruptions(struct body *body, struct patient_vm *out, uint32_t max)
+{
+	static struct disk_list record; /* too large for the stack */
+	const struct engine_view *view = view_of(body);
+	struct status_view status;
+	struct now now;
+	uint32_t count = 0;
+	body_clock_read(&now);
+	gossip_status(body->gossip, &now, &status);
+	for (uint32_t cursor = 0; status.self_master && count < max &&
+	                          kept_next_interrupted(view, "", &cursor, &record);) {
+		out[count] = (struct patient_vm){.warning = DOCTOR_VM_INTERRUPTED,
+		                                 .status = (int64_t)kept_operation(&record)};
+		count += state_guest_name(view, &record, out[count].name);
+	}
+	return count;
 }
 
 uint32_t definition_sync_warnings(struct body *body, struct patient_vm *out, uint32_t max)
@@ -163,14 +181,7 @@ uint32_t definition_sync_warnings(struct body *body, struct patient_vm *out, uin
 		out[count] = warning_of(body, view, &kept.row);
 		count += out[count].warning != 0;
 	}
-	static struct disk_list record; /* too large for the stack */
-	for (uint32_t cursor = 0; count < max && kept_next_interrupted(view, &cursor, &record);) {
-		out[count] = (struct patient_vm){.warning = DOCTOR_VM_INTERRUPTED,
-		                                 .status = (int64_t)kept_operation(&record)};
-		count += record.remnant && record.source == self &&
-		         state_guest_name(view, &record, out[count].name);
-	}
-	return count;
+	return count + list_interruptions(body, out + count, max - count);
 }
 
 uint32_t definition_sync_emulated(struct body *body, char out_name[VM_NAME_MAX + 1])

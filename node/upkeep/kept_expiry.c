@@ -66,7 +66,7 @@ static uint32_t look(void *context)
 	if (!status.self_master)
 		return LOOK_EVERY_MS;
 	const struct engine_view *view = engine_body_view(body->engine, &now);
-	for (uint32_t cursor = 0; kept_next_interrupted(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next_interrupted(view, "", &cursor, &kept);) {
 		if (revert_record_is_obsolete(view, &kept) && may_attempt(&kept, now.boot)) {
 			request_deletion(body, &kept);
 			return LOOK_EVERY_MS;

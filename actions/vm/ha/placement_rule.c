@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "actions/view_names.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/arguments.h"
 #include "proto/text/shell.h"
@@ -50,7 +51,7 @@ int placement_check(const struct engine_view *view, const struct vm_row *row,
 {
 	char names[NAMES_SIZE];
 	if (placement_allows(view, row, node->id))
-		return 0;
+		return revert_refuse_host(view, row, node->id, why);
 	if (vm_driver_check(view, node, &row->uuid, why) < 0)
 		return -EHOSTUNREACH;
 	say_members(view, &row->placement, names);

@@ -3,6 +3,7 @@
 #include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/maintenance.h"
 #include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/history/interruption.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -101,6 +102,20 @@ static enum vm_status obstacle_on(const struct engine_view *view, const struct e
 	return verdict.status == VM_STATUS_PROTECTED ? VM_STATUS_PROTECTED : VM_STATUS_NOT_ACCEPTED;
 }
 
+/* The search of the ledger is costly, so it is made only for a host that the guest has left. */
+static bool awaits_repair_on(const struct engine_view *view, const struct vm_row *row,
+                             const struct vm_seen *vm, node_id host)
+{
+	struct step_why ignored;
+	bool has_firmware = vm_needs_find(&vm->needs, NEED_NVRAM, NULL) ||
+	                    vm_needs_find(&vm->needs, NEED_TPM, NULL);
+	for (uint32_t i = 0; has_firmware && i < row->former_host_count; i++) {
+		if (view_known_as(view, row->former_hosts[i]) == host)
+			return revert_refuse_host(view, row, host, &ignored) != 0;
+	}
+	return false;
+}
+
 struct failover_options failover_options_of(const struct engine_view *view,
                                             const struct placement_hosts *hosts,
                                             const struct vm_row *row, bool host_is_dead)
@@ -112,7 +127,8 @@ struct failover_options failover_options_of(const struct engine_view *view,
 	memcpy(options.apart, row->placement.apart, sizeof options.apart);
 	for (uint32_t i = 0; i < hosts->count && i < FAILOVER_HOSTS_MAX; i++) {
 		if (hosts->list[i].node.id == row->node ||
-		    !placement_allows(view, row, hosts->list[i].node.id))
+		    !placement_allows(view, row, hosts->list[i].node.id) ||
+		    awaits_repair_on(view, row, &vm, hosts->list[i].node.id))
 			continue;
 		enum vm_status obstacle =
 		    obstacle_on(view, &hosts->list[i].node, row, &vm, host_is_dead);

@@ -19,12 +19,24 @@ static struct vm_kept guest;
 void revert_read_older(const struct engine_view *view, const struct disk_list *interrupted,
                        struct older_disks *out)
 {
-	struct bytes text = kept_state(view, interrupted->owner);
+	struct bytes text = kept_state(view, kept_key(interrupted));
 	size_t first = text.size == 0 ? 0 : strnlen((const char *)text.data, text.size) + 1;
 	if (first >= text.size || !disk_list_decode(text, &out->returning) ||
 	    !disk_list_decode((struct bytes){text.data + first, text.size - first}, &out->copies))
 		*out = (struct older_disks){.returning.target = interrupted->source};
 	out->returning.source = out->returning.target = view_known_as(view, out->returning.target);
+}
+
+bool revert_find_record(const struct engine_view *view, const char *id, struct disk_list *out,
+                        struct older_disks *older)
+{
+	for (uint32_t cursor = 0; id != NULL && kept_next_interrupted(view, "", &cursor, out);) {
+		if (kept_is_of_operation(out, id)) {
+			revert_read_older(view, out, older);
+			return true;
+		}
+	}
+	return false;
 }
 
 bool revert_store_record(struct verb_changes *out, const struct disk_list *interrupted,
@@ -89,6 +101,13 @@ static bool affects_every_host(const struct disk_list *interrupted)
 	return interrupted->committed;
 }
 
+/* Other operations only copy it. */
+static bool renames_firmware(const struct disk_list *interrupted)
+{
+	return interrupted->deleted[0] != '\0' && interrupted->count > 0 &&
+	       disk_list_has_firmware(interrupted);
+}
+
 static bool is_placed_there(const struct engine_view *view, const struct disk_list *interrupted,
                             const struct vm_row *row)
 {
@@ -118,8 +137,7 @@ static bool host_answers(const struct engine_view *view, const struct disk_list 
 /* Needs `rest`. */
 static bool blocks_history(const struct engine_view *view, const struct disk_list *interrupted)
 {
-	return revert_renames_older(&rest) ||
-	       (interrupted->remnant && host_answers(view, interrupted)) ||
+	return revert_renames_older(&rest) || host_answers(view, interrupted) ||
 	       (find_owner(view, interrupted) && blocks(view, interrupted, &guest.row));
 }
 
@@ -144,7 +162,7 @@ bool revert_record_interruption(CONTEXT, struct disk_list *leaving,
 	memo_get(context->memo, "name", leaving->deleted_since, sizeof leaving->deleted_since);
 	if (leaving->remnant)
 		revert_reduce_to_remnant(leaving, &rest);
-	if (leaving->remnant || blocks_history(context->view, leaving))
+	if (leaving->remnant || leaving->count > 0 || blocks_history(context->view, leaving))
 		advise(leaving->deleted_since, leaving, why);
 	return revert_store_record(out, leaving, &rest);
 }
@@ -170,58 +188,85 @@ bool revert_record_unfinished(CONTEXT, enum operation_state state, const struct 
 	return kept_change(out, &record, false);
 }
 
-static bool find_for(const struct engine_view *view, const struct vm_row *row)
+static bool next_of(const struct engine_view *view, const struct vm_row *row, uint32_t *cursor)
 {
 	char uuid[VM_UUID_TEXT];
 	vm_uuid_text(&row->uuid, uuid);
-	return kept_find_interrupted(view, uuid, &record);
+	return kept_next_interrupted(view, uuid, cursor, &record);
+}
+
+static int refuse(const char *name, struct step_why *why)
+{
+	advise(name, &record, why);
+	return -EBUSY;
 }
 
 int revert_refuse_interrupted(const struct engine_view *view, const struct vm_row *row,
                               struct step_why *why)
 {
-	if (!find_for(view, row) || !blocks(view, &record, row))
-		return 0;
-	advise(row->name, &record, why);
-	return -EBUSY;
+	for (uint32_t cursor = 0; next_of(view, row, &cursor);) {
+		if (blocks(view, &record, row))
+			return refuse(row->name, why);
+	}
+	return 0;
 }
 
-static bool load(const struct engine_view *view, const char *owner)
+int revert_refuse_host(const struct engine_view *view, const struct vm_row *row, node_id host,
+                       struct step_why *why)
 {
-	if (!kept_find_interrupted(view, owner, &record))
-		return false;
-	revert_read_older(view, &record, &rest);
-	return true;
+	for (uint32_t cursor = 0; next_of(view, row, &cursor);) {
+		if (record.source == host && renames_firmware(&record))
+			return refuse(row->name, why);
+	}
+	return 0;
+}
+
+static bool load_next(const struct engine_view *view, const char *owner, uint32_t *cursor)
+{
+	while (kept_next_interrupted(view, owner, cursor, &record)) {
+		revert_read_older(view, &record, &rest);
+		if (strcmp(record.owner, owner) == 0)
+			return true;
+	}
+	return false;
 }
 
 int revert_refuse_owner(const struct engine_view *view, const char *owner, struct step_why *why)
 {
-	if (!load(view, owner) || !blocks_history(view, &record))
-		return 0;
-	advise(find_owner(view, &record) ? guest.row.name : record.deleted_since, &record, why);
-	return -EBUSY;
+	for (uint32_t cursor = 0; load_next(view, owner, &cursor);) {
+		if (blocks_history(view, &record))
+			return refuse(
+			    find_owner(view, &record) ? guest.row.name : record.deleted_since, why);
+	}
+	return 0;
 }
 
 bool revert_has_displaced(const struct engine_view *view, const struct disk_list *kept)
 {
-	return !is_snapshot(kept) && load(view, kept->owner) &&
-	       strcmp(rest.returning.origin, kept->tag) == 0 &&
-	       (revert_renames_older(&rest) || affects_every_host(&record));
+	for (uint32_t cursor = 0; !is_snapshot(kept) && load_next(view, kept->owner, &cursor);) {
+		if (strcmp(rest.returning.origin, kept->tag) == 0 &&
+		    (revert_renames_older(&rest) || affects_every_host(&record)))
+			return true;
+	}
+	return false;
 }
 
 uint64_t revert_interrupted_on_host(const struct engine_view *view, const struct vm_row *row)
 {
-	return find_for(view, row) && is_placed_there(view, &record, row) ? kept_operation(&record)
-	                                                                  : 0;
+	for (uint32_t cursor = 0; next_of(view, row, &cursor);) {
+		if (is_placed_there(view, &record, row))
+			return kept_operation(&record);
+	}
+	return 0;
 }
 
 bool revert_record_is_obsolete(const struct engine_view *view, const struct disk_list *interrupted)
 {
 	struct engine_member host;
-	bool exists = find_owner(view, interrupted);
 	if (!interrupted->remnant)
-		return !affects_every_host(interrupted) &&
-		       !(exists && is_placed_there(view, interrupted, &guest.row));
+		return !affects_every_host(interrupted) && !renames_firmware(interrupted) &&
+		       !(find_owner(view, interrupted) &&
+		         is_placed_there(view, interrupted, &guest.row));
 	revert_read_older(view, interrupted, &rest);
 	return !revert_renames_older(&rest) && !view_member_by_id(view, interrupted->source, &host);
 }

@@ -15,10 +15,11 @@
  *
  * Invariants
  *   1. While the record has data disks or is `committed`, the guest can only be stopped.
- *   2. Otherwise the guest can also leave that host once that is proven to be off.
+ *   2. Otherwise the guest can also leave that host once that is proven to be off, and so can
+ *      get several records. It does not return while its firmware there may have its kept name.
  *   3. A remnant never keeps a guest from starting. It blocks changes of the guest's history, and
  *      the adoption of the older definition.
- *   4. Only the user can drop a record whose older disks may have been renamed.
+ *   4. Only the user can drop a record that has something to rename.
  *   5. A repair deletes only copies that are marked as that operation's.
  */
 #ifndef ESSAIM_INTERRUPTION_H
@@ -42,6 +43,9 @@ struct older_disks {
 
 void revert_read_older(const struct engine_view *view, const struct disk_list *interrupted,
                        struct older_disks *out);
+/* By its tag or the number of its operation. `id` may be NULL. */
+bool revert_find_record(const struct engine_view *view, const char *id, struct disk_list *out,
+                        struct older_disks *older);
 bool revert_store_record(struct verb_changes *out, const struct disk_list *interrupted,
                          const struct older_disks *older);
 bool revert_renames_older(const struct older_disks *older);
@@ -60,6 +64,9 @@ bool revert_record_unfinished(CONTEXT, enum operation_state state, const struct 
 /* -EBUSY with the command that helps if such a record blocks the guest, and otherwise 0. */
 int revert_refuse_interrupted(const struct engine_view *view, const struct vm_row *row,
                               struct step_why *why);
+/* The same for placing it on that host. */
+int revert_refuse_host(const struct engine_view *view, const struct vm_row *row, node_id host,
+                       struct step_why *why);
 /* The same for a change of the history of the guest with that UUID, which may be deleted. */
 int revert_refuse_owner(const struct engine_view *view, const char *owner, struct step_why *why);
 /* Whether the disks of that kept state may have other names until the repair. */

@@ -259,7 +259,8 @@ static struct disk_end take_occupant(const struct disk_end *own)
 {
 	for (struct disk_copy *disk = returning->disks; disk < returning->disks + returning->count;
 	     disk++) {
-		const struct disk_end origin = disk->from;
+		struct disk_end origin = disk->from;
+		memcpy(origin.tag, disk->to.tag, sizeof origin.tag);
 		if ((own->shared || returning->target == leaving->source) &&
 		    strcmp(disk->to.path, own->path) == 0) {
 			*disk = returning->disks[--returning->count];

@@ -1,5 +1,5 @@
 /*
- * verb_repair.c: the two commands that end the record of an interruption (interruption.h).
+ * verb_repair.c: `vm revert --repair` works off the record of an interruption (interruption.h).
  */
 #include <errno.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/storage/volume_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/history/kept_stand_in.h"
 #include "actions/vm/history/revert.h"
@@ -20,22 +21,11 @@ static struct disk_list record;
 static struct older_disks older;
 static struct vm_kept guest;
 
-static bool find_by_id(const struct engine_view *view, const char *id)
-{
-	for (uint32_t cursor = 0; id != NULL && kept_next_interrupted(view, &cursor, &record);) {
-		if (kept_is_of_operation(&record, id))
-			return true;
-	}
-	return false;
-}
-
 static bool load(CONTEXT)
 {
 	char tag[VOLUME_TAG_MAX + 1];
-	if (!memo_get(context->memo, "record", tag, sizeof tag) || !find_by_id(context->view, tag))
-		return false;
-	revert_read_older(context->view, &record, &older);
-	return true;
+	return memo_get(context->memo, "record", tag, sizeof tag) &&
+	       revert_find_record(context->view, tag, &record, &older);
 }
 
 /* A deleted guest gets only its name and UUID. Returns whether it exists. */
@@ -49,34 +39,11 @@ static bool find_guest(const struct engine_view *view)
 	return false;
 }
 
-/* ---- vm revert --repair ---- */
+/* ---- the plan ---- */
 
 static bool has_repair(const struct plan_context *context)
 {
 	return arguments_get(context->arguments, "repair") != NULL;
-}
-
-static int find_record(const struct plan_context *context, struct step_why *why)
-{
-	char uuid[VM_UUID_TEXT];
-	const char *name = arguments_get(context->arguments, "name");
-	if (arguments_get(context->arguments, "to") != NULL) {
-		verdict_why(why, STEP_FAILED, "give either --repair or --to");
-		return -EINVAL;
-	}
-	int status = state_find_guest(context->view, name, uuid, why);
-	if (status == 0 && kept_find_interrupted(context->view, uuid, &record))
-		return 0;
-	/* A deleted guest may share its name with another. */
-	for (uint32_t cursor = 0; kept_next_interrupted(context->view, &cursor, &record);) {
-		if (kept_was_deleted_as(context->view, &record, name))
-			return 0;
-	}
-	if (status != -ENOENT)
-		verdict_why(why, STEP_FAILED,
-		            "it has no interrupted revert, restore or deletion, so there is "
-		            "nothing to repair");
-	return -ENOENT;
 }
 
 static bool choose_host(const struct engine_view *view, const struct disk_list *list,
@@ -87,27 +54,120 @@ static bool choose_host(const struct engine_view *view, const struct disk_list *
 	       out->state != UNREACHABLE;
 }
 
-/* Somebody may have attached an older disk under the name that the revert has given it. */
-static int check_unused(const struct plan_context *context, const struct engine_member *host,
-                        struct step_why *why)
+/* Takes the first that a host can repair. A deleted guest may share its name with another. */
+static int find_record(const struct plan_context *context, struct engine_member *host,
+                       struct step_why *why)
+{
+	const struct engine_view *view = context->view;
+	const char *name = arguments_get(context->arguments, "name");
+	char uuid[VM_UUID_TEXT] = "";
+	int status = -ENOENT;
+	if (state_find_guest(view, name, uuid, why) != -ENOENT)
+		verdict_why(why, STEP_FAILED,
+		            "it has no interrupted revert, restore or deletion, so there is "
+		            "nothing to repair");
+	for (uint32_t cursor = 0; kept_next_interrupted(view, "", &cursor, &record);) {
+		if (strcmp(record.owner, uuid) != 0 && !kept_was_deleted_as(view, &record, name))
+			continue;
+		revert_read_older(view, &record, &older);
+		if (choose_host(view, record.remnant ? &older.returning : &record, host))
+			return 0;
+		*why = (struct step_why){0};
+		verdict_why(why, STEP_FAILED,
+		            "the host of that operation does not answer. Another can only put back "
+		            "shared disks, once that is declared dead. If the host is lost: essaim "
+		            "volume confirm %llu --forget",
+		            (unsigned long long)kept_operation(&record));
+		status = -EHOSTUNREACH;
+	}
+	return status;
+}
+
+/* The guest's older definition, which the host may have, is no user. */
+static bool older_is_used(const struct plan_context *context, const struct engine_member *host,
+                          const struct disk_end *disk, struct step_why *user)
+{
+	struct vm_needs needs;
+	struct vm_need need;
+	verdict_why(user, STEP_FAILED, "'%s' uses it", guest.row.name);
+	if (guest.row.definition.size > 0 && (disk->shared || guest.row.node == host->id)) {
+		vm_needs_written(guest.row.definition, &needs);
+		for (uint32_t cursor = 0; vm_needs_next(&needs, &cursor, &need);) {
+			if (strcmp(need.source, disk->path) == 0)
+				return true;
+		}
+	}
+	return disk_used_by_another(context, disk, host, &guest.row.uuid, user);
+}
+
+static int refuse_used(const struct disk_end *disk, const struct step_why *user,
+                       struct step_why *why)
+{
+	verdict_why(why, STEP_FAILED, "the repair renames %s, but %s: essaim help vm detach",
+	            disk->path, user->text);
+	return -EBUSY;
+}
+
+/* Somebody may have attached a disk under the name that the operation has given it. */
+static int check_own_unused(const struct plan_context *context, const struct engine_member *host,
+                            struct step_why *why)
+{
+	char kept[DISK_KEPT_PATH_SIZE];
+	struct step_why user;
+	for (uint32_t i = 0; i < record.count; i++) {
+		struct disk_end names[] = {record.disks[i].from, record.disks[i].from};
+		if (!disk_kept_path(&record, i, kept) || path_is_hypervisor_state(kept))
+			continue;
+		say(names[1].path, sizeof names[1].path, "%s", kept);
+		for (size_t k = 0; k < 2; k++) {
+			if (disk_used_by_another(context, &names[k], host, &guest.row.uuid, &user))
+				return refuse_used(&names[k], &user, why);
+		}
+	}
+	return 0;
+}
+
+static int check_older_unused(const struct plan_context *context, const struct engine_member *host,
+                              struct step_why *why)
 {
 	struct step_why user;
 	struct bytes found;
-	bool is_there = record.remnant && guest.row.node == host->id;
 	for (uint32_t i = 0; i < older.returning.count; i++) {
 		const struct disk_copy *disk = &older.returning.disks[i];
-		if (strcmp(disk->from.path, disk->to.path) == 0 ||
-		    !disk_used_by_another(context, &disk->to, host,
-		                          is_there ? NULL : &guest.row.uuid, &user) ||
-		    (preflight_identify(context, host->id, disk->from.path, &found) == 0 &&
-		     found.size > 0))
-			continue;
-		verdict_why(why, STEP_FAILED,
-		            "%s must get its kept name back, but %s: essaim help vm detach",
-		            disk->to.path, user.text);
-		return -EBUSY;
+		if (strcmp(disk->from.path, disk->to.path) != 0 &&
+		    older_is_used(context, host, &disk->to, &user) &&
+		    !(preflight_identify(context, host->id, disk->from.path, &found) == 0 &&
+		      found.size > 0))
+			return refuse_used(&disk->to, &user, why);
 	}
 	return 0;
+}
+
+static bool plan_copies(const struct plan_context *context, const struct engine_member *host,
+                        struct operation_plan *out)
+{
+	static struct disk_copy found; /* too large for the stack */
+	struct step_why user;
+	for (uint32_t i = 0; i < older.copies.count; i++) {
+		const struct disk_end *copy = &older.copies.disks[i].to;
+		if (copy->kind == DISK_DEVICE)
+			continue;
+		memset(&found, 0, sizeof found);
+		disks_describe_source(context->view, host->id, copy->path, &found);
+		if (found.from.volume[0] != '\0' || older_is_used(context, host, copy, &user)) {
+			verdict_why(&user, STEP_OK, "leave its copies, because %s is in use",
+			            copy->path);
+			say_more(out->told, sizeof out->told, user.text);
+			return true;
+		}
+	}
+	return older.copies.count == 0 || memo_set(out->memo, "deletes_copies", "yes");
+}
+
+static bool choose_older_host(const struct engine_view *view, struct engine_member *out)
+{
+	return choose_host(view, &older.returning, out) ||
+	       (!revert_renames_older(&older) && choose_host(view, &record, out));
 }
 
 static int plan_older(const struct plan_context *context, struct operation_plan *out,
@@ -117,16 +177,17 @@ static int plan_older(const struct plan_context *context, struct operation_plan 
 	if (!disks_lock_groups(&older.returning, true, &out->locks) ||
 	    !disks_lock_groups(&older.copies, true, &out->locks))
 		return -E2BIG;
-	if (!choose_host(context->view, &older.returning, &host))
+	if (!choose_older_host(context->view, &host))
 		return 0;
 	out->targets[out->target_count++] = host.id;
-	return check_unused(context, &host, why);
+	return plan_copies(context, &host, out) ? check_older_unused(context, &host, why) : -E2BIG;
 }
 
 /* A guest that is intact may run meanwhile. */
 static int check_guest(const struct plan_context *context, struct step_why *why)
 {
-	if (!find_guest(context->view) || !record.remnant)
+	if (!find_guest(context->view) ||
+	    (!record.remnant && view_known_as(context->view, guest.row.node) == record.source))
 		return revert_check_guest(context, &guest.row, why);
 	verdict_why(why, STEP_FAILED, "--confirm must repeat its name");
 	return vm_check_confirmed(context, &guest.row, why);
@@ -136,20 +197,16 @@ static int plan_repair(const struct plan_context *context, struct operation_plan
                        struct step_why *why)
 {
 	struct vm_place place = {.row = &guest.row};
-	int status = find_record(context, why);
-	if (status != 0)
-		return status;
-	revert_read_older(context->view, &record, &older);
-	unsigned long long id = kept_operation(&record);
-	if (!choose_host(context->view, record.remnant ? &older.returning : &record, &place.node)) {
-		verdict_why(why, STEP_FAILED,
-		            "the host of that operation does not answer. Another can only put back "
-		            "shared disks, once that is declared dead. If the host is lost: essaim "
-		            "volume confirm %llu --forget",
-		            id);
-		return -EHOSTUNREACH;
+	if (arguments_get(context->arguments, "to") != NULL) {
+		verdict_why(why, STEP_FAILED, "give either --repair or --to");
+		return -EINVAL;
 	}
-	status = check_guest(context, why);
+	int status = find_record(context, &place.node, why);
+	unsigned long long id = kept_operation(&record);
+	if (status == 0)
+		status = check_guest(context, why);
+	if (status == 0)
+		status = check_own_unused(context, &place.node, why);
 	if (status == 0)
 		status = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (status != 0)
@@ -160,6 +217,8 @@ static int plan_repair(const struct plan_context *context, struct operation_plan
 	            disks_lock_groups(&record, false, &out->locks);
 	return fits ? plan_older(context, out, why) : -E2BIG;
 }
+
+/* ---- the steps ---- */
 
 static bool is_placed_here(CONTEXT)
 {
@@ -240,13 +299,14 @@ static BUILD(put_older_away)
 	return disks_call(&older.returning, "unrecover", out);
 }
 
-/* A file loses its mark with this step, so it must have its first name by then. */
 static CHECK(has_copies)
 {
-	return load(context) && older.copies.count > 0 &&
-	               (reaches_older(context) || !revert_renames_older(&older))
-	           ? STEP_OK
-	           : STEP_SKIP;
+	return volume_memo_is(context, "deletes_copies", "yes") ? STEP_OK : STEP_SKIP;
+}
+
+static CHECK(note_first_leg)
+{
+	return memo_set(context->memo, "repaired", "yes") ? STEP_OK : STEP_FAILED;
 }
 
 static BUILD(remove_copies)
@@ -266,21 +326,30 @@ static bool repair_rows(CONTEXT, enum operation_state state, struct verb_changes
                         struct step_why *why)
 {
 	const node_id *hosts = context->operation->targets;
-	if (state != OPERATION_DONE || !load(context))
+	if (!load(context))
+		return true;
+	verdict_why(why, STEP_OK,
+	            "repeat the repair, or give it up: essaim volume confirm %llu --forget",
+	            (unsigned long long)kept_operation(&record));
+	if (!volume_memo_is(context, "repaired", "yes"))
 		return true;
 	bool guest_done = record.remnant || record.source == hosts[NEWER];
-	verdict_why(why, STEP_OK, "the interrupted operation is %s",
-	            record.committed ? "complete" : "undone");
-	if (guest_done && reaches_older(context) && older.returning.target == hosts[OLDER])
+	bool older_done = state == OPERATION_DONE && reaches_older(context);
+	if (record.committed ||
+	    (guest_done && older_done && older.returning.target == hosts[OLDER])) {
+		verdict_why(why, STEP_OK, "the interrupted operation is %s",
+		            record.committed ? "complete" : "undone");
 		return kept_change(out, &record, true);
-	if (reaches_older(context))
+	}
+	if (older_done)
 		older.returning.count = 0;
 	if (guest_done)
 		revert_reduce_to_remnant(&record, &older);
 	drop_shared_disks();
-	verdict_why(why, STEP_OK,
-	            "the interrupted operation is undone, except on a host that does not answer. "
-	            "When that returns: essaim doctor");
+	if (state == OPERATION_DONE)
+		verdict_why(why, STEP_OK,
+		            "the interrupted operation is undone, except on a host that does not "
+		            "answer. When that returns: essaim doctor");
 	return revert_store_record(out, &record, &older);
 }
 
@@ -296,6 +365,7 @@ static const struct verb_step repair_steps[] = {
 	STEP("replicate its UEFI variables and TPM state", .check = replicates, .act = {replicate, vm_did}, .repeatable = true),
 	STEP("close its state volume", .check = replicates, .act = {vm_detach_state, vm_replicas_released}, .repeatable = true),
 	STEP("demote its state volume", .check = replicates, .act = {vm_demote, vm_replicas_released}, .repeatable = true),
+	STEP("note the guest's repair", .check = note_first_leg),
 	STEP("wait for the ledger again", .where = OLDER, .check = migration_ledger_follows),
 	STEP("remove the older definition", .where = OLDER, .check = has_older_definition, .act = {vm_forget, vm_forgotten}, .repeatable = true),
 	STEP("put the older disks away", .where = OLDER, .check = has_returning, .act = {put_older_away, disks_done}, .resumable = true),
@@ -321,78 +391,4 @@ const struct verb verb_revert_repair = {
     .plan = plan_repair,
     .rows = repair_rows,
     .silence = repair_silence,
-};
-
-/* ---- volume confirm ID --forget ---- */
-
-static bool forgets_record(const struct plan_context *context)
-{
-	return arguments_get(context->arguments, "forget") != NULL &&
-	       find_by_id(context->view, arguments_get(context->arguments, "volume"));
-}
-
-static int plan_forget(const struct plan_context *context, struct operation_plan *out,
-                       struct step_why *why)
-{
-	if (!forgets_record(context))
-		return -ENOENT;
-	say(out->subject, sizeof out->subject, "%llu", (unsigned long long)kept_operation(&record));
-	say(out->told, sizeof out->told,
-	    "forget the interrupted operation %s, and leave the disks as they are", out->subject);
-	out->targets[out->target_count++] = view_anybody(context->view, context->from);
-	bool fits = memo_set(out->memo, "record", record.tag) &&
-	            memo_set(out->memo, "guest", record.owner) && kept_lock(&record, &out->locks);
-	return fits ? 0 : -E2BIG;
-}
-
-static void report_returning(const struct disk_list *list, struct step_why *why)
-{
-	struct step_why line;
-	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		verdict_why(&line, STEP_OK, "if the kept disk %s is now %s, rename it back",
-		            disk->from.path, disk->to.path);
-		if (strcmp(disk->from.path, disk->to.path) != 0)
-			say_more(why->text, sizeof why->text, line.text);
-	}
-}
-
-static bool forget_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
-                        struct step_why *why)
-{
-	if (state != OPERATION_DONE || !load(context))
-		return true;
-	if (step_argument(context, "expired") != NULL) {
-		if (!revert_record_is_obsolete(context->view, &record))
-			return true;
-		revert_reduce_to_remnant(&record, &older);
-		return revert_renames_older(&older) ? revert_store_record(out, &record, &older)
-		                                    : kept_change(out, &record, true);
-	}
-	if (!find_guest(context->view))
-		verdict_why(why, STEP_OK,
-		            "if its host has a definition of it, do not adopt that: it lacks its "
-		            "UEFI variables and TPM state");
-	if (record.committed)
-		verdict_why(why, STEP_OK,
-		            "its UEFI variables and TPM state may not belong to its disks: revert "
-		            "or restore it again");
-	disks_report_interruption(&record, why);
-	report_returning(&older.returning, why);
-	return kept_change(out, &record, true);
-}
-
-static const struct verb_step forget_steps[] = {
-    {.name = "drop the record", .check = migration_ledger_follows, .harmless = true},
-};
-
-const struct verb verb_forget_interrupted = {
-    .noun = "volume",
-    .verb = "confirm",
-    .variant = "interrupted",
-    .applies = forgets_record,
-    .level = HISTORY_LEVEL,
-    .steps = forget_steps,
-    .step_count = sizeof forget_steps / sizeof forget_steps[0],
-    .plan = plan_forget,
-    .rows = forget_rows,
 };

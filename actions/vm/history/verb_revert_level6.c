@@ -257,10 +257,11 @@ int revert_check_guest(const struct plan_context *context, const struct vm_row *
 	const char *id = arguments_get(context->arguments, "to");
 	if (vm_walk(context->view, runs_there, &(struct sighting){context, row, why}))
 		return -EBUSY;
+	const char *option = arguments_get(context->arguments, "repair") != NULL ? " --repair" : "";
 	verdict_why(why, STEP_FAILED,
 	            "--confirm must repeat its name: essaim vm revert %s%s%s --confirm %s",
-	            SHELL_WORD(name), id != NULL ? " --to " : "", id != NULL ? SHELL_WORD(id) : "",
-	            SHELL_WORD(name));
+	            SHELL_WORD(name), id != NULL ? " --to " : option,
+	            id != NULL ? SHELL_WORD(id) : "", SHELL_WORD(name));
 	return vm_check_confirmed(context, row, why);
 }
 

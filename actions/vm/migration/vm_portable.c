@@ -28,7 +28,8 @@ void vm_described(const struct engine_view *view, const struct vm_row *row, stru
 		*out = (struct vm_seen){.uuid = row->uuid};
 		memcpy(out->name, row->name, sizeof out->name);
 	}
-	if (out->needs.state == NEEDS_ABSENT || revert_interrupted_on_host(view, row) != 0)
+	if (out->needs.state == NEEDS_ABSENT || (out->digest != vm_digest(row->definition) &&
+	                                         revert_interrupted_on_host(view, row) != 0))
 		vm_needs_written(row->definition, &out->needs);
 	else if (out->needs.state == NEEDS_PARTIAL)
 		vm_needs_walk(row->definition, add_written, &out->needs);

@@ -192,33 +192,53 @@ void sources_recover(const struct disk_list *list)
 	firmware_recover(list);
 }
 
-/* Once a copy of a snapshot's disk is deleted, another disk can take the name that it had. */
-static bool is_another_disk(const struct disk_list *list, const struct disk_copy *disk)
+/* Whether this revert has copied that disk from a snapshot. */
+static bool is_copy(const struct disk_list *list, const struct disk_copy *disk)
 {
-	struct new_disk copy = {.list = list, .disk = disk, .end = &disk->to};
-	memcpy(copy.tag, disk->to.tag, sizeof copy.tag);
-	folder_of(disk->to.path, copy.folder);
-	return is_snapshot(list) && strncmp(copy.tag, list->tag, strlen(list->tag)) == 0 &&
-	       !driver_of(copy.end)->is_published(&copy);
+	return strncmp(disk->to.tag, list->tag, strlen(list->tag)) == 0;
 }
 
+static bool copy_is_at(const struct disk_list *list, const struct disk_copy *disk,
+                       const struct disk_end *end)
+{
+	struct new_disk copy = {.list = list, .disk = disk, .end = end};
+	memcpy(copy.tag, disk->to.tag, sizeof copy.tag);
+	folder_of(end->path, copy.folder);
+	return driver_of(end)->is_published(&copy);
+}
+
+/* Once a copy is deleted, another disk can take the name that it had. */
 void sources_unrecover(const struct disk_list *list)
 {
 	firmware_unrecover(list);
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		if (!exists(&disk->from) && exists(&disk->to) && !is_another_disk(list, disk))
+		if (!exists(&disk->from) && exists(&disk->to) &&
+		    (!is_snapshot(list) || !is_copy(list, disk) ||
+		     copy_is_at(list, disk, &disk->to)))
 			driver_of(&disk->from)->rename(disk->to.path, disk->from.path);
 	}
 }
 
-/* A disk at the guest's path is the older one only while the kept name exists too. */
+static bool holds_older(const struct disk_list *list, const struct disk_copy *disk)
+{
+	return list->reverts && disk->to.kind != DISK_DEVICE &&
+	       (is_copy(list, disk) ? copy_is_at(list, disk, &disk->from) : !exists(&disk->to));
+}
+
 void sources_roll_back(const struct disk_list *list)
 {
 	char kept[DISK_KEPT_PATH_SIZE];
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct disk_end *own = &list->disks[i].from, *aside = &list->disks[i].to;
-		if (!disk_kept_path(list, i, kept) || !driver_of(own)->exists(kept))
+		if (!disk_kept_path(list, i, kept))
 			continue;
+		if (!driver_of(own)->exists(kept)) {
+			if (holds_older(list, &list->disks[i]))
+				fail_with(CAUSE_EXIT(CAUSE_MISSING),
+				          "%s is missing, and %s may have older data", kept,
+				          own->path);
+			continue;
+		}
 		if (aside->kind != DISK_DEVICE && exists(own))
 			driver_of(own)->rename(own->path, aside->path);
 		driver_of(own)->rename(kept, own->path);

@@ -64,7 +64,8 @@ static bool kept_disk_is_lost(const struct history *h, const struct disk_locatio
 	static struct disk_list owner; /* too large for the stack */
 	return kept_find(h->view, at->record, &owner) && !is_snapshot(&owner) &&
 	       (lists_text(missing_on(h, owner.source), at->path) ||
-	        kept_volume_is_lost(h->view, h->now_wall, &owner, at->path));
+	        kept_volume_is_lost(h->view, h->now_wall, &owner, at->path)) &&
+	       !revert_has_displaced(h->view, &owner);
 }
 
 static bool copy_is_lost(const struct history *h, const struct disk_copy *copy)

@@ -19,7 +19,7 @@ mv "{gates}/before-$1" "{gates}/waiting" 2>/dev/null && while [ -e "{gates}/wait
 mv "{gates}/$1" "{gates}/running" 2>/dev/null || exec "$0.real" "$@"
 "$0.real" "$@"
 mv "{gates}/running" "{gates}/held"
-while [ -d "{gates}" ]; do sleep 0.2; done
+while [ -d "{gates}" ]; do rm "{gates}/ending" 2>/dev/null && break; sleep 0.2; done
 exit 1
 """
 
@@ -58,6 +58,17 @@ def revert_until(s: Site, name: str, word: str, command: str = "vm revert --to g
     return str(number)
 
 
+def abandon_after(s: Site, name: str, word: str, command: str = "vm revert --to good") -> str:
+    gates = Path(s.c.folder, "gates")
+    gates.mkdir(exist_ok=True)
+    number = revert_until(s, name, word, command)
+    s.c.essaim(3, "op", "cancel", number, "--abandon", check=False)
+    has_failed(s, name, number)
+    (gates / "ending").touch()
+    wait_for(lambda: not (gates / "ending").exists(), "the helper ends")
+    return number
+
+
 def create(s: Site, name: str, storage: str, *options: str) -> None:
     run(s, "vm", "create", name, "--memory", "64M", "--disk", f"1M@{storage}", "--node", "n1", *options)
     for verb in ("start", "stop") if options else ():
@@ -67,8 +78,8 @@ def create(s: Site, name: str, storage: str, *options: str) -> None:
     stamp(s, name, "newer")
 
 
-def create_with_firmware(s: Site, name: str) -> list[Path]:
-    create(s, name, "local", "--firmware", "uefi", "--tpm")
+def create_with_firmware(s: Site, name: str, storage: str = "local") -> list[Path]:
+    create(s, name, storage, "--firmware", "uefi", "--tpm")
     return list(state_files(s.h, 1, name, shown(s.h, name)["uuid"]))
 
 
@@ -308,14 +319,9 @@ def away_from_dead_host(clusters: list[Any]) -> None:
         stamp(s, name, "newer")
     with until_host_dies(s):
         states = {name: latest_state(s, name) for name in names}
-    gates = Path(s.c.folder, "gates")
-    gates.mkdir()
     for name, state in states.items():
-        number = revert_until(s, name, "define", f"vm revert --to {state}")
-        s.c.essaim(3, "op", "cancel", number, "--abandon", check=False)
-        has_failed(s, name, number)
-    gates.rmdir()
-    expect("rename it back" in run(s, "volume", "confirm", number, "--forget"), "it says where the disk may be")
+        number = abandon_after(s, name, "define", f"vm revert --to {state}")
+    expect("forgotten.raw.kept-" in run(s, "volume", "confirm", number, "--forget"), "it says where the disk may be")
     expect(not is_whole(s, "forgotten", states["forgotten"]), "the host does not find the kept disk")
     host_returns(s)
     refused(s, "vm", "delete", "web", "--confirm", "web", says="--repair")
@@ -348,12 +354,7 @@ def restore_elsewhere(clusters: list[Any]) -> None:
     files = list(state_files(s.h, 2, "web", shown(s.h, "web")["uuid"]))
     with until_host_dies(s):
         run(s, "backup", "run", "web")
-    gates = Path(s.c.folder, "gates")
-    gates.mkdir()
-    number = revert_until(s, "web", "state", "backup restore --node n2")
-    s.c.essaim(3, "op", "cancel", number, "--abandon", check=False)
-    gates.rmdir()
-    has_failed(s, "web", number)
+    abandon_after(s, "web", "state", "backup restore --node n2")
     expect(not any(file.exists() for file in files), "the firmware is only staged")
     repair(s)
     expect(not list(s.file(2, FOLDER).glob("web*")), "the new disk is deleted")
