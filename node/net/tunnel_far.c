@@ -101,7 +101,7 @@ static const char *give_kept_definition(struct tunnel *t, const char *tag)
 static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
 {
 	static struct disk_list record; /* too large for the stack */
-	static struct step_why why;
+	struct step_why why;
 	char path[DISK_KEPT_PATH_SIZE];
 	struct now now;
 	body_clock_read(&now);
@@ -110,14 +110,13 @@ static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
 	gossip_status(t->all->body->gossip, &now, &status);
 	const struct step_context here = {.view = view, .self = status.self};
 	for (record.tag[0] = '\0'; kept_next_in_order(view, uuid, &record);) {
-		if ((record.source != here.self && record.peer != here.self) || !kept_next_file(view, &record, &(uint32_t){0}, path))
+		if (record.source != here.self && record.peer != here.self)
 			continue;
-		if (disks_folders_ready(&here, &record, is_snapshot(&record), &why) != STEP_OK)
-			return why.text;
+		bool ready = disks_folders_ready(&here, &record, is_snapshot(&record), &why) == STEP_OK;
 		for (uint32_t cursor = 0; kept_next_file(view, &record, &cursor, path);) {
 			const struct disk_copy *disk = is_snapshot(&record) && cursor <= record.count ? &record.disks[cursor - 1] : NULL;
-			evbuffer_add_printf(bufferevent_get_output(t->near), "%llu %s%c",
-			                    disk != NULL ? (unsigned long long)snapshot_least_length(disk) : 0, path, '\0');
+			evbuffer_add_printf(bufferevent_get_output(t->near), "%lld %s%c",
+			                    !ready ? -1 : disk != NULL ? (long long)snapshot_least_length(disk) : 0, path, '\0');
 		}
 	}
 	return bufferevent_write(t->near, "", 1) == 0 ? NULL : "out of memory";

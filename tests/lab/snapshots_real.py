@@ -22,7 +22,8 @@ CUTTER = """#!/bin/sh
 [ -e "/run/cut-after-$1" ] || exec "$0.real" "$@"
 "$0.real" "$@"
 touch /run/cut
-exec sleep 600
+for _ in $(seq 600); do [ -e /run/cut ] && sleep 1; done
+exit 1
 """
 # The steps of a revert that change a host. The guest is on a.
 REVERT_STEPS = (("b", "create-clone"), ("b", "start"), ("a", "create-clone"), ("a", "first-sync"),
@@ -194,10 +195,15 @@ def snapshot_under_cuts(site: SoakSite) -> None:
     await_no_copies(site, "two")
 
 
-def abandon_and_repair(site: SoakSite, guest: str, word: str) -> None:
+def revert_until(site: SoakSite, guest: str, word: str) -> int:
     site["a"].sh(f"touch /run/cut-after-{word}")
     number = site.order(f"vm revert {guest} --to good --confirm {guest} --detach")["operation"]
     wait_for(lambda: site["a"].try_("test -e /run/cut")[0] == 0, f"a has done '{word}'", step=1)
+    return int(number)
+
+
+def abandon_and_repair(site: SoakSite, guest: str, word: str) -> None:
+    number = revert_until(site, guest, word)
     with power_cut(site, ["a"], ""):
         wait_for(lambda: site.ask(WITNESS, f"op cancel --abandon {number}") and
                  site.essaim(WITNESS, "op list", check=False) == [], "the revert is abandoned", step=2)
@@ -249,9 +255,12 @@ def firmware_follows_disks(new_site: Any) -> None:
     site["a"].sh(f"printf newest >{key}")
     site.order("vm stop two")
     disk = disk_of(site, "two")
-    site["a"].sh("touch /run/cut-after-recover")
-    site.order(f"{command} --detach")
-    wait_for(lambda: site["a"].try_("test -e /run/cut")[0] == 0, "the revert is about to commit", step=1)
+    site.ask(WITNESS, f"op cancel --abandon {revert_until(site, 'two', 'recover')}")
+    expect("Primary" in site["a"].sh("rm /run/cut*; cat /proc/drbd"), "an abandoned revert leaves the volume promoted")
+    site.order("vm revert two --repair --confirm two")
+    expect("Primary" not in site["a"].sh("cat /proc/drbd"), "the repair demotes it")
+    await_rest(site)
+    revert_until(site, "two", "recover")
     with power_cut(site, ["a"], ""):
         wait_for(lambda: "text" in site.ask(WITNESS, "node declare-dead a --confirm a --dry-run"), "a is away", step=2)
         site.order("node declare-dead a --confirm a")

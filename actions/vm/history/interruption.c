@@ -73,13 +73,13 @@ void revert_reduce_to_remnant(struct disk_list *interrupted, const struct older_
 static void advise(const char *name, const struct disk_list *interrupted, struct step_why *why)
 {
 	const char *operation = interrupted->reverts ? "revert" : "restore";
-	const char *danger = "it could start with older data";
+	const char *danger = "the guest could start with older data";
 	if (interrupted->deleted[0] != '\0') {
 		operation = "deletion";
-		danger = "it could start without its files";
+		danger = "the guest could start without its files";
 	}
 	if (interrupted->committed)
-		danger = "it could start with the wrong UEFI variables or TPM state";
+		danger = "the guest could start with the wrong UEFI variables or TPM state";
 	if (interrupted->remnant)
 		danger = "a host may have parts of the older state";
 	verdict_why(why, STEP_FAILED,

@@ -1,6 +1,6 @@
 /*
- * verb_forget_interrupted.c: `volume confirm ID --forget` drops the record of an interruption
- * (interruption.h) without a repair. The master adds `expired` for one that is obsolete.
+ * verb_forget_interrupted.c: `volume confirm ID --forget` gives up the disks of an interruption
+ * (interruption.h). The master adds `expired` for a record that is obsolete.
  */
 #include <errno.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/migration/migration_steps.h"
+#include "proto/text/shell.h"
 
 static struct disk_list record; /* Both are large, and used for the length of one call. */
 static struct older_disks older;
@@ -63,6 +64,37 @@ static void advise(struct step_why *why)
 		         "do not adopt a definition that the operation has left there");
 }
 
+/* Without a record, the cluster would take the host's definition for an edit in libvirt. */
+static bool forget(const struct engine_view *view, struct verb_changes *out, struct step_why *why)
+{
+	static struct vm_kept guest; /* too large for the stack */
+	struct vm_uuid uuid;
+	struct engine_member host;
+	struct step_why next;
+	advise(why);
+	if (record.committed || record.remnant || !vm_uuid_parse(record.owner, &uuid) ||
+	    !vm_find_by_uuid(view, &uuid, &guest) ||
+	    view_known_as(view, guest.row.node) != record.source)
+		return kept_change(out, &record, true);
+	if (record.count == 0 && view_member_by_id(view, record.source, &host) &&
+	    host.state != UNREACHABLE) {
+		verdict_why(&next, STEP_OK,
+		            "the guest now gets the definition that its host has, which may name "
+		            "the older disks. Check them before a start: essaim vm show %s",
+		            SHELL_WORD(guest.row.name));
+		say_more(why->text, sizeof why->text, next.text);
+		return kept_change(out, &record, true);
+	}
+	verdict_why(&next, STEP_OK,
+	            "the guest can leave a dead host now. To use it on that host, give it its "
+	            "definition back: essaim vm revert %s --repair",
+	            SHELL_WORD(guest.row.name));
+	say_more(why->text, sizeof why->text, next.text);
+	record.count = 0;
+	memset(record.firmware, 0, sizeof record.firmware);
+	return kept_change(out, &record, false);
+}
+
 static bool forgets_record(const struct plan_context *context)
 {
 	return arguments_get(context->arguments, "forget") != NULL &&
@@ -89,10 +121,8 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (state != OPERATION_DONE ||
 	    !revert_find_record(context->view, step_argument(context, "volume"), &record, &older))
 		return true;
-	if (step_argument(context, "expired") == NULL) {
-		advise(why);
-		return kept_change(out, &record, true);
-	}
+	if (step_argument(context, "expired") == NULL)
+		return forget(context->view, out, why);
 	if (!revert_record_is_obsolete(context->view, &record))
 		return true;
 	revert_reduce_to_remnant(&record, &older);

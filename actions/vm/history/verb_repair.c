@@ -7,6 +7,7 @@
 #include "actions/drbd/drbd_call.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
+#include "actions/storage/storage_reported.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/interruption.h"
@@ -83,6 +84,11 @@ static int find_record(const struct plan_context *context, struct engine_member 
 	return status;
 }
 
+static bool concerns_its_host(const struct engine_view *view)
+{
+	return !record.remnant && view_known_as(view, guest.row.node) == record.source;
+}
+
 /* The guest's older definition, which the host may have, is no user. */
 static bool older_is_used(const struct plan_context *context, const struct engine_member *host,
                           const struct disk_end *disk, struct step_why *user)
@@ -90,7 +96,8 @@ static bool older_is_used(const struct plan_context *context, const struct engin
 	struct vm_needs needs;
 	struct vm_need need;
 	verdict_why(user, STEP_FAILED, "'%s' uses it", guest.row.name);
-	if (guest.row.definition.size > 0 && (disk->shared || guest.row.node == host->id)) {
+	if (guest.row.definition.size > 0 && !concerns_its_host(context->view) &&
+	    (disk->shared || guest.row.node == host->id)) {
 		vm_needs_written(guest.row.definition, &needs);
 		for (uint32_t cursor = 0; vm_needs_next(&needs, &cursor, &need);) {
 			if (strcmp(need.source, disk->path) == 0)
@@ -103,8 +110,10 @@ static bool older_is_used(const struct plan_context *context, const struct engin
 static int refuse_used(const struct disk_end *disk, const struct step_why *user,
                        struct step_why *why)
 {
-	verdict_why(why, STEP_FAILED, "the repair renames %s, but %s: essaim help vm detach",
-	            disk->path, user->text);
+	verdict_why(why, STEP_FAILED,
+	            "the repair renames %s, but %s. Detach it, or leave the disks as they are: "
+	            "essaim volume confirm %llu --forget",
+	            disk->path, user->text, (unsigned long long)kept_operation(&record));
 	return -EBUSY;
 }
 
@@ -127,17 +136,27 @@ static int check_own_unused(const struct plan_context *context, const struct eng
 	return 0;
 }
 
+/* The plan is made again when the host has answered. */
+static bool may_be_renamed(const struct plan_context *context, node_id host, const char *path)
+{
+	struct lvm_name name;
+	struct bytes found;
+	if (lvm_name_from_path(path, &name) &&
+	    logical_volume_reported(context->view, host, name.group, name.volume) != NULL)
+		return false;
+	int status = preflight_identify(context, host, path, &found);
+	return status == 0 ? found.size == 0 : status != -EINPROGRESS;
+}
+
 static int check_older_unused(const struct plan_context *context, const struct engine_member *host,
                               struct step_why *why)
 {
 	struct step_why user;
-	struct bytes found;
 	for (uint32_t i = 0; i < older.returning.count; i++) {
 		const struct disk_copy *disk = &older.returning.disks[i];
 		if (strcmp(disk->from.path, disk->to.path) != 0 &&
 		    older_is_used(context, host, &disk->to, &user) &&
-		    !(preflight_identify(context, host->id, disk->from.path, &found) == 0 &&
-		      found.size > 0))
+		    may_be_renamed(context, host->id, disk->from.path))
 			return refuse_used(&disk->to, &user, why);
 	}
 	return 0;
@@ -186,8 +205,7 @@ static int plan_older(const struct plan_context *context, struct operation_plan 
 /* A guest that is intact may run meanwhile. */
 static int check_guest(const struct plan_context *context, struct step_why *why)
 {
-	if (!find_guest(context->view) ||
-	    (!record.remnant && view_known_as(context->view, guest.row.node) == record.source))
+	if (!find_guest(context->view) || concerns_its_host(context->view))
 		return revert_check_guest(context, &guest.row, why);
 	verdict_why(why, STEP_FAILED, "--confirm must repeat its name");
 	return vm_check_confirmed(context, &guest.row, why);
@@ -230,7 +248,8 @@ static CHECK(may_rename)
 {
 	if (!load(context))
 		return verdict_why(why, STEP_FAILED, "its record was dropped meanwhile");
-	if (!(record.remnant && is_placed_here(context)) && vm_must_be_off(context, why) != STEP_OK)
+	bool may_run = is_placed_here(context) && !concerns_its_host(context->view);
+	if (!may_run && vm_must_be_off(context, why) != STEP_OK)
 		return STEP_FAILED;
 	return disks_folders_ready(context, &record, false, why);
 }
@@ -252,13 +271,22 @@ static CHECK(is_its_host)
 	           : STEP_SKIP;
 }
 
-static CHECK(replicates)
+/* The interrupted operation may have left it open. */
+static CHECK(has_idle_state_volume)
 {
-	const struct vm_row *row = vm_row_now(context, NULL, why);
-	return row != NULL && load(context) && record.committed &&
-	               vm_replicas_of(context->view, row)->has_state
+	if (!load(context) || !find_guest(context->view) ||
+	    (is_placed_here(context) && !concerns_its_host(context->view)))
+		return STEP_SKIP;
+	const struct vm_replicas *replicas = vm_replicas_of(context->view, &guest.row);
+	return replicas->has_state &&
+	               drbd_side_of(context->view, &replicas->state, context->self) >= 0
 	           ? STEP_OK
 	           : STEP_SKIP;
+}
+
+static CHECK(replicates)
+{
+	return load(context) && record.committed ? has_idle_state_volume(context, why) : STEP_SKIP;
 }
 
 static BUILD(replicate)
@@ -355,6 +383,11 @@ static bool repair_rows(CONTEXT, enum operation_state state, struct verb_changes
 
 /* clang-format off */
 #define STEP(title, ...) {.name = (title), .timeout = LVM_TIMEOUT, .harmless = true, __VA_ARGS__}
+#define CLOSE_STATE_VOLUME(host) \
+	STEP("close its state volume", .where = (host), .check = has_idle_state_volume, .act = {vm_detach_state, vm_replicas_released}, \
+	     .repeatable = true), \
+	STEP("demote its state volume", .where = (host), .check = has_idle_state_volume, .act = {vm_demote, vm_replicas_released}, \
+	     .repeatable = true)
 
 static const struct verb_step repair_steps[] = {
 	STEP("wait for the ledger", .check = migration_ledger_follows, .cancellable = true),
@@ -363,10 +396,10 @@ static const struct verb_step repair_steps[] = {
 	STEP("define it again", .check = is_its_host, .act = {vm_define_kept, vm_did}, .repeatable = true),
 	STEP("promote its state volume", .check = replicates, .act = {vm_promote_state, drbd_call_done}, .repeatable = true),
 	STEP("replicate its UEFI variables and TPM state", .check = replicates, .act = {replicate, vm_did}, .repeatable = true),
-	STEP("close its state volume", .check = replicates, .act = {vm_detach_state, vm_replicas_released}, .repeatable = true),
-	STEP("demote its state volume", .check = replicates, .act = {vm_demote, vm_replicas_released}, .repeatable = true),
+	CLOSE_STATE_VOLUME(NEWER),
 	STEP("note the guest's repair", .check = note_first_leg),
 	STEP("wait for the ledger again", .where = OLDER, .check = migration_ledger_follows),
+	CLOSE_STATE_VOLUME(OLDER),
 	STEP("remove the older definition", .where = OLDER, .check = has_older_definition, .act = {vm_forget, vm_forgotten}, .repeatable = true),
 	STEP("put the older disks away", .where = OLDER, .check = has_returning, .act = {put_older_away, disks_done}, .resumable = true),
 	STEP("delete the copies", .where = OLDER, .check = has_copies, .act = {remove_copies, disks_done}, .resumable = true, .optional = true),

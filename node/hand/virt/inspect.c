@@ -216,50 +216,55 @@ static bool has_neighbours(const char *path)
 	return entries > 2;
 }
 
-static int note_if_missing(const char *path, uint64_t size_bytes, json_t *missing)
+enum presence { IS_PRESENT, IS_MISSING, IS_UNKNOWN };
+
+static enum presence presence_of(const char *path, uint64_t size_bytes)
 {
 	struct inspection found;
 	bool answered = inspect_path(path, false, &found);
 	if (source_is_ceph(path))
 		found.error = ceph_image_info(path, NULL);
 	if (!answered || (found.error != 0 && found.error != ENOENT))
-		return virt_fail(VIRT_FAILED, "the storage of %s does not answer", path);
-	if (found.error == ENOENT && !source_is_ceph(path) &&
-	    !disk_path_is_below(path, VM_TPM_FOLDER) &&
-	    !disk_path_is_below(path, VM_NVRAM_FOLDER) && !has_neighbours(path))
-		return virt_fail(VIRT_FAILED, "the folder of %s is empty, and may not be mounted",
-		                 path);
-	if (found.error == ENOENT ||
-	    (S_ISREG(found.status.st_mode) && (uint64_t)found.status.st_size < size_bytes))
-		json_array_append_new(missing, json_string(path));
-	return VIRT_DONE;
+		return IS_UNKNOWN;
+	if (found.error == 0)
+		return S_ISREG(found.status.st_mode) && (uint64_t)found.status.st_size < size_bytes
+		           ? IS_MISSING
+		           : IS_PRESENT;
+	return source_is_ceph(path) || disk_path_is_below(path, VM_TPM_FOLDER) ||
+	               disk_path_is_below(path, VM_NVRAM_FOLDER) || has_neighbours(path)
+	           ? IS_MISSING
+	           : IS_UNKNOWN;
 }
 
 int inspect_print_if_missing(const char *path, const char *size_bytes)
 {
-	json_t *missing = json_array();
-	int code = note_if_missing(path, strtoull(size_bytes, NULL, 10), missing);
-	if (code == VIRT_DONE)
-		fputs(json_array_size(missing) > 0 ? "yes" : "no", stdout);
-	json_decref(missing);
-	return code;
+	enum presence presence = presence_of(path, strtoull(size_bytes, NULL, 10));
+	if (presence == IS_UNKNOWN)
+		return virt_fail(VIRT_FAILED,
+		                 "the storage of %s does not answer, or is not mounted", path);
+	fputs(presence == IS_MISSING ? "yes" : "no", stdout);
+	return VIRT_DONE;
 }
 
 int inspect_print_missing(void)
 {
 	char *line = NULL, *path;
 	size_t capacity = 0;
-	int code = VIRT_DONE;
-	json_t *missing = json_array(), *answer = json_pack("{s:o}", "missing", missing);
-	while (code == VIRT_DONE && getdelim(&line, &capacity, '\0', stdin) > 1) {
-		uint64_t size_bytes = strtoull(line, &path, 10);
-		code = note_if_missing(path + (*path == ' '), size_bytes, missing);
+	json_t *missing = json_array(), *unknown = json_array();
+	json_t *answer = json_pack("{s:o, s:o}", "missing", missing, "unknown", unknown);
+	while (getdelim(&line, &capacity, '\0', stdin) > 1) {
+		long long size_bytes = strtoll(line, &path, 10);
+		path += *path == ' ';
+		enum presence presence =
+		    size_bytes < 0 ? IS_UNKNOWN : presence_of(path, (uint64_t)size_bytes);
+		if (presence != IS_PRESENT)
+			json_array_append_new(presence == IS_MISSING ? missing : unknown,
+			                      json_string(path));
 	}
-	if (code == VIRT_DONE)
-		json_dumpf(answer, stdout, JSON_COMPACT);
+	json_dumpf(answer, stdout, JSON_COMPACT);
 	json_decref(answer);
 	free(line);
-	return code;
+	return VIRT_DONE;
 }
 
 static bool is_same_missing_file(const struct inspection *a, const struct inspection *b)

@@ -38,7 +38,8 @@ int inspect_print_identity(const char *path);
 int inspect_print_reflinks(const char *path, const char *folder);
 /*
  * Reads "SIZE PATH", each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...]} with
- * those that do not exist, and the files that are smaller. Fails if it cannot tell.
+ * those that do not exist, and the files that are smaller. "unknown" has those of which it cannot
+ * tell, or whose SIZE is -1 because their storage must not be touched.
  */
 int inspect_print_missing(void);
 int inspect_print_if_missing(const char *path, const char *size_bytes);

@@ -35,22 +35,31 @@ static bool lists_text(const json_t *list, const char *text)
 	return false;
 }
 
-/* NULL: that host has not answered. */
-static const json_t *missing_on(const struct history *h, node_id node)
+static enum copy_presence presence_on(const struct history *h, node_id node, const char *path)
 {
 	struct engine_member host;
-	return view_member_by_id(h->view, node, &host)
-	           ? json_object_get(json_object_get(h->answers, host.name), "missing")
-	           : NULL;
+	const json_t *answer =
+	    view_member_by_id(h->view, node, &host) ? json_object_get(h->answers, host.name) : NULL;
+	const json_t *missing = json_object_get(answer, "missing");
+	if (missing == NULL || lists_text(json_object_get(answer, "unknown"), path))
+		return COPY_UNKNOWN;
+	return lists_text(missing, path) ? COPY_ABSENT : COPY_PRESENT;
 }
 
 static enum copy_presence find_in_answers(const void *history, node_id host,
                                           const struct disk_end *copy)
 {
-	const json_t *missing = missing_on(history, host);
-	if (copy->kind != DISK_POOLED || missing == NULL)
-		return COPY_UNKNOWN;
-	return lists_text(missing, copy->path) ? COPY_ABSENT : COPY_PRESENT;
+	return copy->kind == DISK_POOLED ? presence_on(history, host, copy->path) : COPY_UNKNOWN;
+}
+
+static bool is_unchecked(const struct history *h)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	for (uint32_t cursor = 0; kept_next_file(h->view, &record, &cursor, path);) {
+		if (presence_on(h, record.source, path) == COPY_UNKNOWN)
+			return true;
+	}
+	return false;
 }
 
 static bool has_files(const struct history *h)
@@ -59,18 +68,18 @@ static bool has_files(const struct history *h)
 	return kept_next_file(h->view, &record, &(uint32_t){0}, path);
 }
 
-static bool kept_disk_is_lost(const struct history *h, const struct disk_location *at)
+static bool kept_disk_is_lost(const struct history *h, const char *tag, const char *path)
 {
 	static struct disk_list owner; /* too large for the stack */
-	return kept_find(h->view, at->record, &owner) && !is_snapshot(&owner) &&
-	       (lists_text(missing_on(h, owner.source), at->path) ||
-	        kept_volume_is_lost(h->view, h->now_wall, &owner, at->path)) &&
+	return kept_find(h->view, tag, &owner) && !is_snapshot(&owner) &&
+	       (presence_on(h, owner.source, path) == COPY_ABSENT ||
+	        kept_volume_is_lost(h->view, h->now_wall, &owner, path)) &&
 	       !revert_has_displaced(h->view, &owner);
 }
 
 static bool copy_is_lost(const struct history *h, const struct disk_copy *copy)
 {
-	return copy != NULL && (lists_text(missing_on(h, record.source), copy->to.path) ||
+	return copy != NULL && (presence_on(h, record.source, copy->to.path) == COPY_ABSENT ||
 	                        snapshot_volume_is_lost(h->view, h->now_wall, &record, copy));
 }
 
@@ -78,8 +87,8 @@ static bool firmware_is_missing(const struct history *h)
 {
 	char path[DISK_KEPT_PATH_SIZE];
 	for (uint32_t cursor = record.count; kept_next_file(h->view, &record, &cursor, path);) {
-		if (lists_text(missing_on(h, record.source), path) &&
-		    (record.peer == 0 || lists_text(missing_on(h, record.peer), path)))
+		if (presence_on(h, record.source, path) == COPY_ABSENT &&
+		    (record.peer == 0 || presence_on(h, record.peer, path) == COPY_ABSENT))
 			return true;
 	}
 	return false;
@@ -105,7 +114,8 @@ static bool list_state_disks(const struct history *h, const struct guest_state *
 	bool complete = true;
 	for (const struct state_disk *disk = state->disks; disk < state->disks + state->count;
 	     disk++) {
-		bool lost = !state_locate(h->view, disk, &at) || kept_disk_is_lost(h, &at) ||
+		bool lost = !state_locate(h->view, disk, &at) ||
+		            kept_disk_is_lost(h, at.record, at.path) ||
 		            copy_is_lost(h, snapshot_disk(&record, state, disk->label));
 		const char *contents = lost                                 ? "lost"
 		                       : at.record[0] == '\0'               ? "present"
@@ -120,13 +130,15 @@ static bool list_state_disks(const struct history *h, const struct guest_state *
 	return complete;
 }
 
-static void list_record_disks(const struct engine_view *view, json_t *disks)
+static void list_record_disks(const struct history *h, json_t *disks)
 {
 	char path[DISK_KEPT_PATH_SIZE];
 	for (uint32_t i = 0; i < record.count; i++) {
-		if (kept_present_path(view, &record, i, path))
-			json_array_append_new(disks, json_pack("{s:s, s:s, s:s}", "target", "",
-			                                       "path", path, "contents", "kept"));
+		if (kept_present_path(h->view, &record, i, path))
+			json_array_append_new(
+			    disks,
+			    json_pack("{s:s, s:s, s:s}", "target", "", "path", path, "contents",
+			              kept_disk_is_lost(h, record.tag, path) ? "lost" : "kept"));
 	}
 }
 
@@ -153,7 +165,7 @@ static json_t *state_json(const struct history *h)
 	bool complete =
 	    has_state && list_state_disks(h, &state, disks) && !revert_has_displaced(view, &record);
 	if (!has_state)
-		list_record_disks(view, disks);
+		list_record_disks(h, disks);
 	bool out_of_reach = !view_member_by_id(view, record.source, &host) &&
 	                    (!has_state || !other_host_can_use(view, &state));
 	bool has_peer = record.peer != record.source &&
@@ -168,7 +180,7 @@ static json_t *state_json(const struct history *h)
 	json_object_update_new(row, kept_record_json(view, &record, h->now_wall));
 	if (firmware_dropped || firmware_missing)
 		json_object_set_new(row, "firmware_lost", json_true());
-	if (has_files(h) && missing_on(h, record.source) == NULL)
+	if (is_unchecked(h))
 		json_object_set_new(row, "unchecked", json_true());
 	return row;
 }

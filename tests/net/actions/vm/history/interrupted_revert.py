@@ -154,6 +154,7 @@ def local_disks(clusters: list[Any]) -> None:
     refused(s, "vm", "revert", "lost", "--repair", "--confirm", "lost", says=f"volume confirm {other} --forget")
     expect(f".kept-{other}-" in run(s, "volume", "confirm", other, "--forget"), "it says where the data may be")
     host_returns(s)
+    repair(s, "lost")
     run(s, "vm", "set", "lost", "--tags", "free")
     wait_for(lambda: shown(s.h, "web").get("edited"), "n1 reports the snapshot's definition", 60, 0.5)
     for words in ("vm start web", "vm snapshot web", "vm clone web twin", "vm delete web --confirm web",

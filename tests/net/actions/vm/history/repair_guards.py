@@ -64,10 +64,12 @@ def changes_meanwhile(clusters: list[Any]) -> None:
     repair(s, "missing")
     expect(stamps(s, "missing") == ["newer"], "the guest has its newer disk")
 
-    abandon_after(s, "away", "define", f"vm revert --to {latest_state(s, 'away')}")
+    abandon_after(s, "away", "keep", f"vm revert --to {latest_state(s, 'away')}")
     (gates / "fail-unrecover").touch()
     repair_is_refused(s, "away", "--forget")
-    run(s, "vm", "start", "away")
+    run(s, "vm", "migrate", "away", "--to", "n1")
+    repair(s, "away")
+    expect(stamps(s, "away") == ["newer"], "the guest keeps the path that the older disk never took")
 
     revert(s, "good", "manual")
     stamp(s, "manual", "newest")
@@ -75,4 +77,18 @@ def changes_meanwhile(clusters: list[Any]) -> None:
     advice = run(s, "volume", "confirm", abandon_after(s, "manual", "define", f"vm revert --to {state}"), "--forget")
     for old, new in re.findall(r"(/\S+)\s+to\s+(/[^\s;]+)", advice):
         s.file(1, old).rename(s.file(1, new))
+    refused(s, "vm", "start", "manual", says="--repair")
+    repair(s, "manual")
     expect(stamps(s, "manual") == ["newest"] and is_whole(s, "manual", state), f"the advice loses nothing: {advice}")
+
+
+@case("history: a storage that cannot be checked hides no loss on another", lasts=15)
+def partly_checked(clusters: list[Any]) -> None:
+    s = site(clusters)
+    run(s, "vm", "create", "web", "--memory", "64M", "--disk", "1M@local", "--node", "n1")
+    run(s, "vm", "migrate", "web", "--storage", "vms")
+    run(s, "vm", "snapshot", "web", "good")
+    s.file(1, s.c.essaim(3, "vm", "history", "web")["states"][1]["disks"][0]["path"]).unlink()
+    s.run(1, "mount", "-t", "tmpfs", "tmpfs", FOLDER)
+    states = s.c.essaim(3, "vm", "history", "web")["states"]
+    expect([(state["whole"], "unchecked" in state) for state in states] == [(True, True), (False, False)], str(states))

@@ -1,0 +1,50 @@
+"""Reverts that end halfway on a real Ceph pool. Every result is read with Ceph's own tools."""
+from hashlib import sha256
+from typing import Any
+
+from case import case
+from ceph import POOL
+from ceph_site import CephSite
+from ceph_volumes import create, expect_image
+from cluster import expect
+from interrupted_revert import abandon_after, install_gates, is_whole, latest_state, repair
+
+
+def digests(s: CephSite) -> dict[str, str]:
+    return {image: sha256(s.ceph.read(image)).hexdigest() for image in s.ceph.images()}
+
+
+def interrupt_and_repair(s: CephSite, state: str) -> None:
+    before = digests(s)
+    abandon_after(s, "web", "recover", f"vm revert --to {state}")
+    expect(digests(s)["web"] != before["web"], "the guest's image has the other state's data")
+    s.fails("vm", "start", "web", says="--repair")
+    repair(s)
+    after = digests(s)
+    expect(after == before, f"the pool has the same images and data as before: {before}, {after}")
+
+
+@case("ceph: interrupted reverts are repaired, and the history shows a removed image as lost", lasts=60)
+def repairs(clusters: list[Any]) -> None:
+    s = CephSite(clusters)
+    create(s, "web")
+    s.do("vm", "snapshot", "web", "good")
+    s.scribble("web")
+    install_gates(s)
+    interrupt_and_repair(s, "good")
+
+    images = set(s.ceph.images())
+    s.do("vm", "revert", "web", "--to", "good", "--confirm", "web")
+    expect_image(s, "web")
+    (kept,) = set(s.ceph.images()) - images
+    state = latest_state(s, "web")
+    interrupt_and_repair(s, state)
+    expect(is_whole(s, "web", state), "the kept state is whole again")
+
+    s.ceph.run("rbd", "snap", "purge", f"{POOL}/{kept}")
+    s.ceph.run("rbd", "trash", "move", f"{POOL}/{kept}")  # The snapshot is its clone.
+    rows = s.c.essaim(3, "vm", "history", "web")["states"]
+    expect([(row["whole"], row["disks"][0]["contents"]) for row in rows] == [(True, "kept"), (False, "lost")],
+           f"only the kept state has lost its image: {rows}")
+    s.do("vm", "start", "web")
+    s.counts_in("web")
