@@ -107,7 +107,8 @@ class LabSite:
         return self.call(node, "read", path)
 
     def write(self, node: str, path: str, data: bytes, offset: int = 0) -> None:
-        hosts = [node] if node else self.hosts
+        """The last host is the NFS client. It keeps its cache of a file that a guest has open, so it writes."""
+        hosts = [node] if node else self.hosts[::-1]
         expect(any(self.call(host, "write", path, data, offset) for host in hosts), f"{path} is written")
 
     def images(self) -> list[Image]:
