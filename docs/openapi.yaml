@@ -2587,7 +2587,7 @@ paths:
               additionalProperties: false
               properties:
                 "to": {"type": "string", "description": "a state that 'vm history' lists, or the name of a snapshot"}
-                "repair": {"type": "boolean", "description": "undo or complete a revert or restore that was interrupted"}
+                "repair": {"type": "boolean", "description": "undo or complete an interrupted revert, restore or deletion"}
                 "confirm": {"type": "string", "description": "for scripts: the machine's name again"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
@@ -4672,6 +4672,7 @@ components:
         name: {type: string}
         uuid: {type: string}
         deleted: {type: boolean}
+        interrupted: {type: string, description: Why the states cannot be used or deleted before a repair}
         namesakes: {type: array, items: {type: string}, description: The UUIDs of former guests of that name with kept states}
         states:
           type: array
@@ -4688,7 +4689,7 @@ components:
               peer: {type: string, description: The other host that has the snapshot}
               whole: {type: boolean, description: False if a disk or the definition is missing or out of reach}
               firmware_lost: {type: boolean, description: 'The UEFI variables or TPM state of a snapshot are missing, or their host is gone.'}
-              unchecked: {type: boolean, description: The host of a snapshot could not look for its files}
+              unchecked: {type: boolean, description: The host of the state could not look for its files}
               out_of_reach: {type: boolean, description: The state needs a host that has left the cluster}
               age_ms: {type: integer}
               expires: {type: boolean}
@@ -4865,6 +4866,7 @@ components:
               when: {type: string, enum: [start, running, snapshot]}}
         io_error: {type: boolean}
         libvirt_name: {type: string}
+        interrupted: {type: string, description: Why it cannot be started or changed before a repair.}
         edited: {type: boolean, description: libvirt's definition differs from the recorded one.}
         ha_obstacles: {type: string}
         addresses: {type: array, items: {type: string}, description: 'Of a running guest, if its host has answered.'}
