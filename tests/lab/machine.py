@@ -13,7 +13,7 @@ import time
 
 BOOT_LIMIT_S = 300
 # With fixed addresses and no zeroing of new pages, emulated programs start twice as fast.
-FAST = "mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests"
+FAST = "mitigations=off norandmaps init_on_alloc=0 hardened_usercopy=off randomize_kstack_offset=off cryptomgr.notests"
 
 
 class Broken(Exception):

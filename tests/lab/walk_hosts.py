@@ -26,7 +26,7 @@ PREPARE = f"""set -e; tar -xmC / --no-same-owner; systemd-sysusers; modprobe -a 
 echo 'devices {{ global_filter = [ "a|^/dev/vdb$|", "r|.*|" ] }}' >/etc/lvm/lvmlocal.conf
 systemctl daemon-reload; systemctl start libvirtd virtlogd.socket essaimd
 systemctl set-property --runtime machine.slice CPUWeight=10; virsh -c qemu:///system capabilities >/dev/null"""
-EXPORT = f"""set -e; echo '{COMMON} 10.9.0.2(rw,fsid=0,no_root_squash,no_subtree_check)' >/etc/exports
+EXPORT = f"""set -e; echo '{COMMON} 10.9.0.2(rw,async,fsid=0,no_root_squash,no_subtree_check)' >/etc/exports
 printf '[nfsd]\\ngrace-time=10\\nlease-time=10\\n' >>/etc/nfs.conf; systemctl restart nfs-server"""
 
 
@@ -77,6 +77,7 @@ def probe_socket(host: Any) -> str:
 def start(new_site: Any, zfs: bool, nas: str) -> Any:
     site = new_site(count=2, whole="ab")
     for host in (site[name] for name in NODES.values()):
+        host.words += " lsm=landlock,yama audit=0"  # Programs start sooner.
         host.more_devices += ["-chardev", f"socket,id=walk,path={probe_socket(host)},server=on,wait=off",
                               "-device", "virtserialport,chardev=walk,name=walk"]
     site.boot().at_once(lambda host: prepare(host, zfs))

@@ -20,6 +20,8 @@ class Image:
 class Cluster(Protocol):
     nodes: list[str]
     hosts: list[str]
+    limit_s: int  # A cluster that needs longer for an operation or a report is stuck.
+    poll_s: float
 
     def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
         """Runs the command line with --json. Returns the exit code and the output."""

@@ -3,7 +3,7 @@ import json
 import re
 import time
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, Callable
 from urllib.parse import quote
 
 from access import Cluster
@@ -67,11 +67,14 @@ class Client:
     def essaim(self, node: str, *words: str) -> Outcome:
         return outcome_of(last_object(self.site.essaim(node, list(words))[1]))
 
+    def wait_until(self, condition: Callable[[], Any], what: str) -> Any:
+        return wait_for(condition, what, self.site.limit_s, self.site.poll_s)
+
     def wait(self, node: str, outcome: Outcome) -> Outcome:
         def ended() -> Outcome | None:
             status, answer = self.site.request(node, "GET", f"/v1/operations/{outcome.operation}/result")
             return None if status in (503, 504) else outcome_of(answer)
-        return wait_for(ended, f"operation {outcome.operation} ends") if outcome.operation else outcome
+        return self.wait_until(ended, f"operation {outcome.operation} ends") if outcome.operation else outcome
 
     def dry_run(self, command: Command) -> Outcome:
         way = "http" if command.way == "http" else "cli"

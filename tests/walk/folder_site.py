@@ -36,6 +36,7 @@ echo 0x1234 >vendor; echo 0x11e8 >device; echo pci >subsystem; ln -s $PWD iommu_
 class Daemons:
     nodes = ["n1", "n2", "n3"]
     hosts = ["n1", "n2"]
+    limit_s, poll_s = 60, 0.02
 
     def __init__(self, cluster: Any) -> None:
         self.c = cluster

@@ -68,6 +68,8 @@ def volumes() -> dict[str, str]:
 
 def backing(path: str) -> str:
     """The volume beneath a DRBD device. Empty for any other path."""
+    if path.startswith(("/srv/", "/dev/zvol/")):
+        return ""
     minor = re.fullmatch(r"/dev/drbd(\d+)", os.path.realpath(path))
     return next((name for name in volumes() if re.search(rf"/essaim-{minor[1]}-op\d+$", name)), "") if minor else ""
 
@@ -113,6 +115,8 @@ def write(path: str, data: bytes, offset: int) -> bool:
 def identity(path: str) -> str:
     if REPLICATED_SNAPSHOT.search(path):  # Its name is unique, and the same on both hosts.
         return path if path in volumes() else ""
+    if path.startswith("/dev/zvol/"):
+        return volumes().get(path, "")
     if path.startswith("/dev/"):  # The name of a backing volume has the number of the operation that made it.
         real = os.path.realpath(path)
         return backing(path) or next((key for name, key in volumes().items() if os.path.realpath(name) == real), "")

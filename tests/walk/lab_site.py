@@ -27,6 +27,7 @@ LIMIT_S = 600
 
 class LabSite:
     nodes = hosts = list(NODES)
+    limit_s, poll_s = LIMIT_S, 0.5
     storages = {"ssd": False, "nas": True}
     folders = ["/srv/local", f"{COMMON}/undeclared"]
     inputs = f"{COMMON}/inputs"
@@ -77,7 +78,7 @@ class LabSite:
         return self.ports[node or self.hosts[0]].call(function, arguments, LIMIT_S)
 
     def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
-        script = f'out=$(essaim --json --timeout 2m {shlex.join(words)}); code=$?; printf "\\0%s" "$out"; exit $code'
+        script = f'out=$(essaim --json --timeout 5m {shlex.join(words)}); code=$?; printf "\\0%s" "$out"; exit $code'
         code, output = self.host(node).try_(script, LIMIT_S)
         errors, ended, result = output.partition("\0")
         expect(ended, f"essaim {shlex.join(words)} ends: {errors}")
@@ -111,20 +112,26 @@ class LabSite:
         hosts = [node] if node else self.hosts[::-1]
         expect(any(self.call(host, "write", path, data, offset) for host in hosts), f"{path} is written")
 
+    def images_on(self, node: str) -> dict[str, Any]:
+        """Only the NFS server reads the common folders. They are the same files on the client, and slow there."""
+        folders = [folder for folder in (MIRROR, NAS_FOLDER, *self.folders)
+                   if node == self.hosts[0] or not folder.startswith(COMMON)]
+        return self.call(node, "images", folders, STATE_VOLUME)
+
     def images(self) -> list[Image]:
-        found = self.machines.at_once(
-            lambda host: self.call(f"n{host.number}", "images", [MIRROR, NAS_FOLDER, *self.folders], STATE_VOLUME))
+        found = self.machines.at_once(lambda host: self.images_on(f"n{host.number}"))
         images, self.identities = {}, {}
         for node, name in NODES.items():
             for path, (identity, *details) in found[name].items():
                 mirrored = path.startswith(MIRROR) or REPLICATED_SNAPSHOT.search(path)
                 holder = "" if mirrored or path.startswith(COMMON) else node
                 first, second = (rows.get(path) for rows in found.values())
-                expect(holder or first == second, f"both hosts have the same {path}: {first}, {second}")
+                expect(not mirrored or first == second, f"both hosts have the same {path}: {first}, {second}")
                 on_nas = mirrored or path.startswith(NAS_FOLDER)
                 storage = "nas" if on_nas else "ssd" if path.startswith(self.pool) else ""
                 images[holder, path] = Image(identity, holder, storage, path, *details)
-                self.identities[node, path] = self.identities[holder, path] = identity
+                for reader in [holder] if holder else ["", *self.hosts]:
+                    self.identities[reader, path] = identity
         return list(images.values())
 
     def identity(self, node: str, path: str) -> str:

@@ -8,12 +8,12 @@ from xml.etree import ElementTree
 import stamps
 from access import Image, Site
 from client import Client
-from cluster import wait_for
 from model import FIRST, NOBODY, SECOND
 
 TPM_FILE = "/var/lib/libvirt/swtpm/{}/tpm2/tpm2-00.permall"
 FIRMWARE_FILES = {"nvram": "nvram", "tpm/tpm2/tpm2-00.permall": "tpm"}
 PIECE_BYTES = 4 * stamps.MIB
+History = tuple[dict[int, tuple[str, str]], set[int]]  # Survey.history and Survey.partial
 
 
 class Source(NamedTuple):
@@ -123,6 +123,8 @@ class Surveyor:
     def __init__(self, site: Site) -> None:
         self.client, self.site = Client(site), site
         self.with_history: set[str] = set()
+        self.history: History = {}, set()
+        self.history_inputs: object = None
         self.snapshots: set[str] = set()
         self.backups: dict[str, dict[str, Any]] = {}
 
@@ -148,8 +150,9 @@ class Surveyor:
 
     def settle(self) -> None:
         """Late reports would make a script's result depend on the speed of the machine."""
-        wait_for(self.reports_are_current, "all nodes list the guests as libvirt has them")
-        wait_for(self.is_idle, "no operation is open")
+        self.client.wait_until(self.reports_are_current, "all nodes list the guests as libvirt has them")
+        self.client.wait_until(self.is_idle, "no operation is open")
+        self.history_inputs = None
 
     def list_backups(self) -> dict[str, dict[str, Any]]:
         """A backup is read once, and again after each removal."""
@@ -169,11 +172,18 @@ class Surveyor:
         return [Kept(row["operation"], row["owner"], row["path"], identity(row["node"], row["path"]), row["expires"])
                 for row in self.client.get("kept-disks")["kept"]]
 
-    def list_history(self, managed: set[str]) -> tuple[dict[int, tuple[str, str]], set[int]]:
+    def list_history(self, managed: set[str]) -> History:
         states = [(state, uuid) for uuid in sorted(managed | self.with_history) for state in self.client.history(uuid)]
         self.with_history = managed | {uuid for _, uuid in states}
         return ({state["operation"]: (state["id"], uuid) for state, uuid in states},
                 {state["operation"] for state, _ in states if not state["whole"]})
+
+    def cached_history(self, managed: set[str], images: dict[str, Image]) -> History:
+        """It is slow to list. So between two commands it is listed again only if the ledger or the images changed."""
+        inputs = self.client.get("status")["applied"], {key: image.path for key, image in images.items()}
+        if inputs != self.history_inputs:
+            self.history, self.history_inputs = self.list_history(managed), inputs
+        return self.history
 
     def survey(self) -> Survey:
         images = {image.identity: image for image in self.site.images()}
@@ -186,5 +196,5 @@ class Surveyor:
             volumes[node, f"{volume['storage']}/{volume['name']}"] = self.site.identity(node, volume["path"])
         evacuated = {member["name"] for member in self.client.get("members") if member.get("mark")}
         return Survey(images, bases, self.domains(), placed, volumes, self.list_kept(volumes), self.list_backups(),
-                      evacuated, *self.list_history(set(placed)),
+                      evacuated, *self.cached_history(set(placed), images),
                       {row["name"]: row["bridge"] for row in self.client.get("networks")["networks"]})
