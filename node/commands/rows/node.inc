@@ -114,7 +114,7 @@
 			"updates its lists there and installs the dependencies. A host with another\n"
 			"version of essaim is refused.",
 		.examples = {{"essaim node add root@192.0.2.7", "installs this node's package if essaim is missing"},
-			     {"essaim node add root@192.0.2.7 --package essaim_0.2.0_amd64.deb",
+			     {"essaim node add root@192.0.2.7 --package essaim_0.3.0_amd64.deb",
 			      "install this package first"},
 			     {"essaim node add root@pi:2222 --witness --host-key SHA256:...",
 			      "from a script"}},
