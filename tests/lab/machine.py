@@ -32,6 +32,7 @@ class Machine:
         os.makedirs(self.folder, exist_ok=True)
         self.process = self.port = self._ended_port = None
         self.volatile = {}  # path: the VolatileDisk that serves it
+        self.release = None  # the commit whose packages it gets, instead of this tree's
         self.more_devices = []  # QEMU's arguments
         self.cable_to = 0  # eth1 leads only to that machine. The shared link echoes frames, which misleads a bridge.
         self._ids, self._answers, self._news = itertools.count(1), {}, threading.Condition()

@@ -2,15 +2,8 @@
 
 One Debian with systemd, libvirt and softdog runs two guests: web has `ha = restart`, and own has not.
 """
-import glob
-import os
-import runpy
-import subprocess
-import tempfile
-
 import packages
 from case import case
-from kernel import cache_folder
 from machines_real import DOMAIN, LIBVIRT, UUID, running
 from site_of import expect, wait_for
 
@@ -22,27 +15,6 @@ WATCHDOG_S = 10
 INSTALL = "dpkg -i /root/essaim.deb /root/essaim-virt.deb 2>&1"
 BREAK_CONFIG, FIX_CONFIG = f"echo nonsense >>{CONFIG}", f"sed -i /^nonsense/d {CONFIG}"
 HALTED = "powering off the HA machines"
-
-
-def unpack_release(folder):
-    os.mkdir(folder)
-    git = ["git", "-c", "safe.directory=*", "-C", os.path.dirname(packages.TESTS), "archive", RELEASE]
-    subprocess.run(["tar", "-x", "-C", folder], input=subprocess.check_output(git), check=True)
-
-
-def released_packages():
-    """Like packages.of_a_host(), but of the release; they are built once and cached."""
-    found = {}
-    paths = {name: os.path.join(cache_folder(), f"{name}-{RELEASE}.deb") for name in ("essaim", "essaim-virt")}
-    if not all(map(os.path.exists, paths.values())):
-        with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
-            runpy.run_path(os.path.join(packages.TESTS, "package", "run.py"))["build"](work, unpack_release)
-            for name, path in paths.items():
-                os.rename(glob.glob(os.path.join(work, f"{name}_*.deb"))[0], path)
-    for name, path in paths.items():
-        with open(path, "rb") as deb:
-            found[name] = deb.read()
-    return found
 
 
 def install(host, debs):
@@ -184,7 +156,7 @@ def death_does_not_pet(host):
 @case("maintenance: an upgrade from the release, restarts and a shutdown never trip the watchdog", lasts=500)
 def upgrade_and_shutdown(new_site):
     debs = packages.of_a_host()
-    host = armed_host(new_site, released_packages(), ("web", "own"))
+    host = armed_host(new_site, packages.of_a_host(release=RELEASE), ("web", "own"))
     upgrades(host, debs)
     removal_is_refused(host)
     hand_acts_alone(host)

@@ -37,6 +37,7 @@ for unit in nfs-server.service nfs-client.target rpcbind.service rpcbind.socket 
 done
 echo 'devices { global_filter = [ "r|^/dev/drbd1[0-2][0-9][0-9]$|" ] }' >/etc/lvm/lvmlocal.conf
 printf 'ON_SHUTDOWN=shutdown\nSHUTDOWN_TIMEOUT=1\n' >>/etc/default/libvirt-guests
+systemctl start dbus.socket systemd-networkd  # The boot may not be over.
 networkctl reload
 """
 THIN_POOL = r"""set -e
@@ -54,6 +55,7 @@ class SoakSite(Site):
     records_are_in_a_file = False
     definition = soak_guest.DEFINITION
     failover = "normal"
+    level = 7
     disk_mib = 72  # Its thin pool has 8 less.
     pool_options = "--type lvm-thin --vg vg0 --pool pool"
     pool_folder = "/dev/vg0"
@@ -91,7 +93,8 @@ class SoakSite(Site):
             return {}
 
     def guest(self, viewer: str = WITNESS) -> dict[str, Any]:
-        return next((vm for vm in self.ask(viewer, "vm list").get("vms", []) if vm["managed"]), {})
+        guests = self.ask(viewer, "vm list").get("vms", [])
+        return next((vm for vm in guests if vm["managed"] and vm["name"] == "web"), {})
 
     def volumes(self, viewer: str = WITNESS) -> list[dict[str, Any]]:
         return list(self.ask(viewer, "drbd list").get("resources", []))
@@ -110,7 +113,8 @@ class SoakSite(Site):
         for name, option in (("b", ""), (WITNESS, "--witness")):
             token = self.essaim("a", f"token create {option}")["token"]
             self.essaim(name, f"join {self.address('a')} --token {token} {option}", limit=120)
-        wait_for(lambda: self.whole() and self.status(WITNESS).get("level", 0) >= 7, "the cluster is whole", step=2)
+        wait_for(lambda: self.whole() and self.status(WITNESS).get("level", 0) >= self.level, "the cluster is whole",
+                 step=2)
         wait_for(lambda: [node["libvirt"] for node in self.order("vm list")["nodes"]].count("seen") == 2,
                  "both hosts report their libvirt", limit=300, step=2)
         self.order(f"storage add thin {self.pool_options} --nodes a,b")
