@@ -132,6 +132,10 @@ static void add_mapping_hosts(const struct engine_view *view, const struct volum
 			continue;
 		struct volume_mapping mapping =
 		    volume_mapping_on(view, &host, place->storage.group, place->volume.name);
+		/* A new snapshot is active where its origin is, before any report says so. */
+		if (!only_open && mapping.behind && place->volume.origin[0] != '\0')
+			mapping = volume_mapping_on(view, &host, place->storage.group,
+			                            place->volume.origin);
 		if (only_open ? mapping.open : mapping.active && host.state != UNREACHABLE)
 			add_host(hosts, &host);
 	}

@@ -16,6 +16,7 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "proto/records/facts.h"
 #include "proto/records/vm.h"
+#include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_steps.h"
 
 #define ROWS 64
@@ -363,6 +364,21 @@ static void a_shared_volume_that_another_node_has_active_stays(void **state)
 	assert_string_equal(why.text, "it is also active on 'node2': if it is not in use there, run on that node: lvchange -an vg0/srv");
 	srv_active = false;
 	assert_int_equal(verb_volume_remove.plan(&asked, &planned, &why), 0);
+}
+
+static void an_unreported_shared_snapshot_is_where_its_origin_is_active(void **state)
+{
+	struct engine_view with_facts = view;
+	struct volume_hosts hosts;
+	const struct volume_place place = {.volume = {.name = "before", .origin = "srv"},
+		.storage = {.name = "san", .group = "vg0", .type = STORAGE_LVM, .shared = true}};
+	with_facts.fact = fact_of;
+	srv_active = true;
+	volume_hosts_find(&with_facts, &place, &hosts);
+	assert_true(hosts.count == 1 && hosts.list[0] == 2 && hosts.user_count == 0);
+	srv_active = false;
+	volume_hosts_find(&with_facts, &place, &hosts);
+	assert_int_equal(hosts.count, 0);
 }
 
 static void on_a_storage_that_is_being_forgotten_nothing_is_made(void **state)
@@ -998,6 +1014,7 @@ int main(void)
 	    TEST(one_works_at_a_volume_and_changes_of_a_group_take_turns),
 	    TEST(a_virtual_machines_disk_is_in_use_even_while_it_is_off),
 	    TEST(a_shared_volume_that_another_node_has_active_stays),
+	    TEST(an_unreported_shared_snapshot_is_where_its_origin_is_active),
 	    TEST(on_a_storage_that_is_being_forgotten_nothing_is_made),
 	    TEST(what_is_made_has_the_operations_tag_and_is_known_by_it),
 	    TEST(what_was_cut_off_while_it_was_made_is_wiped_again),
