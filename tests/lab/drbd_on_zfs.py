@@ -1,17 +1,17 @@
 """DRBD on zvols. Each host has a ZFS pool on a disk that loses its unflushed writes at a power cut."""
 import os
-import time
 from typing import Any
 
 import soak_guest
 from case import case
-from machine import Broken, Machine
+from machine import Machine
 from mirror_site import NETWORK
 from pool_hosts import DATASET, ZVOLS, add_zfs
 from site_of import expect, wait_for
 from snapshot_checks import contents, on_both_hosts, snapshots
-from snapshots_real import (MIB, await_rest, backing_of, create_replicated, delete, disk_of, install_cutters, on_drbd,
-                            overwrite, resource_of, revert, revert_under_cuts, snapshot_under_cuts, survives_a_failover)
+from snapshots_real import (MIB, abandoned_revert_is_rolled_back, await_rest, backing_of, create_replicated, delete,
+                            disk_of, install_cutters, on_drbd, overwrite, resource_of, revert, revert_under_cuts,
+                            snapshot_under_cuts, survives_a_failover)
 from soak_faults import kill, power_cut
 from soak_site import HOSTS, WITNESS, SoakSite
 from takeover_real import TPM, FastGuest
@@ -32,17 +32,6 @@ class ZfsSoakSite(SoakSite):
     def create_pool(self, host: Machine) -> None:
         add_zfs(host, "/dev/vdb")
         host.sh(AT_BOOT, limit=120)
-
-    def order(self, words: str) -> Any:
-        """A starved host misses the deadline for a look at its pool. That refusal changes nothing."""
-        for _attempt in range(5):
-            try:
-                return super().order(words)
-            except Broken as error:
-                if f"('{DATASET}' does not respond)" not in str(error) or "was refused" not in str(error):
-                    raise
-                time.sleep(10)
-        return super().order(words)
 
     def remove_volume(self, host: str, path: str) -> None:
         """One that has clones cannot be destroyed, so it leaves the storage."""
@@ -188,3 +177,11 @@ def power_cuts(new_site: Any) -> None:
     install_cutters(site)
     revert_under_cuts(site, create_replicated(site), (("b", "create-clone"),))
     snapshot_under_cuts(site)
+
+
+@case("a revert on zfs that is abandoned during a power cut can be rolled back", lasts=500)
+def abandoned(new_site: Any) -> None:
+    site = new_site(ZfsSoakSite)
+    site.install()
+    site.at_once(lambda host: host.sh("zfs set sync=standard tank"), HOSTS)  # Only DRBD's zvols override it.
+    abandoned_revert_is_rolled_back(site)

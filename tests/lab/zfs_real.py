@@ -13,6 +13,10 @@ NEEDS_WHOLE_IMAGE = True
 GUEST_LVM = """set -e; truncate -s 16M /root/lvm; device=$(losetup -f --show /root/lvm)
 vgcreate -q --devices $device guest $device; lvcreate -q -y -an -Zn --devices $device -L 4M -n root guest
 losetup -d $device"""
+# The same volume group in a partition. Some cloud images have a partition 16.
+GUEST_PARTITIONS = r"""set -e; truncate -s 19M /root/gpt
+printf 'label: gpt\np1: start=2048,size=32768\np16: start=34816,size=64\n' | sfdisk -q /root/gpt
+dd if=/root/lvm of=/root/gpt bs=1M seek=1 conv=sparse,notrunc"""
 
 
 class ZfsSite(BackupSite):
@@ -21,6 +25,17 @@ class ZfsSite(BackupSite):
         add_zfs(self.b)
         self.b.put("/root/image", counter.image(20)[:1024].ljust(3 * MIB, b"\0") + contents(MIB))
         self.run(f"storage add tank --type zfs --pool {DATASET} --nodes b")
+
+    def create_zvol(self, name: str, options: str, source: str) -> None:
+        self.sh("b", f"zfs create {options} {DATASET}/{name} && udevadm settle")
+        wait_for(lambda: self.b.try_(f"test -b {ZVOLS}/{name}")[0] == 0, f"{name} has its device")
+        self.sh("b", f"dd if={source} of={ZVOLS}/{name} bs=1M conv=fsync,nocreat && udevadm settle")
+
+    def configuration(self, zvol: str) -> str:
+        """Writes that of a Proxmox guest with this disk, and returns its path."""
+        self.b.put("/srv/pve/storage.cfg", f"zfspool: local-zfs\n\tpool {DATASET}\n")
+        self.b.put("/srv/pve/100.conf", f"memory: 16\nvga: none\nvirtio0: local-zfs:{zvol}\n")
+        return "/srv/pve/100.conf"
 
     def datasets(self) -> list[str]:
         return str(self.sh("b", f"zfs list -Hr -t all -o name {DATASET}")).split()[1:]
@@ -62,11 +77,8 @@ def snapshots_are_independent(lab: ZfsSite) -> None:
 
 
 def imports_in_place(lab: ZfsSite) -> None:
-    lab.sh("b", f"""set -e; zfs create -V 4M -b 8K {DATASET}/vm-100-disk-0; udevadm settle; mkdir /srv/pve; cd /srv/pve
-dd if=/root/image of={ZVOLS}/vm-100-disk-0 bs=1M conv=fsync
-printf 'zfspool: local-zfs\\n\\tpool {DATASET}\\n' >storage.cfg
-printf 'memory: 16\\nvga: none\\nvirtio0: local-zfs:vm-100-disk-0\\n' >100.conf""")
-    lab.run("vm import /srv/pve/100.conf --name old --in-place --confirm old")
+    lab.create_zvol("vm-100-disk-0", "-V 4M -b 8K", "/root/image")
+    lab.run(f"vm import {lab.configuration('vm-100-disk-0')} --name old --in-place --confirm old")
     expect(lab.sh("b", f"zfs get -H -o value volmode {DATASET}/vm-100-disk-0") == "dev", "its partitions are hidden")
     lab.run("vm snapshot old")
     lab.run("volume extend tank/vm-100-disk-0 +1M")
@@ -92,6 +104,37 @@ def guest_data_stays_inactive(lab: ZfsSite) -> None:
     lab.sh("b", f"vgchange -an guest; udevadm settle; zfs destroy {DATASET}/host")
 
 
+def expect_hidden_partitions(lab: ZfsSite, volume: str) -> str:
+    """Returns the device."""
+    wait_for(lambda: lab.b.try_("ls /dev/zd*p16 && udevadm settle")[0] == 0, "the kernel has read the partitions")
+    device = str(lab.sh("b", f"realpath {ZVOLS}/{volume}"))
+    expect("p" not in device, f"the link of {volume} leads to the whole zvol: {device}")
+    expect("ID_FS_TYPE" not in lab.sh("b", f"udevadm info {device}p1") and
+           "guest-root" not in lab.sh("b", "dmsetup ls") and
+           "guest" not in lab.sh("b", "/usr/libexec/essaim/essaim-lvm vgs"),
+           f"the host ignores the volume group in a partition of {volume}")
+    return device
+
+
+def partitions_stay_inactive(lab: ZfsSite) -> None:
+    """A clone's device exists before its tag and its volmode. Here it is kept in each of these states."""
+    lab.sh("b", GUEST_PARTITIONS)
+    lab.run("vm create cloud --memory 16M --image /root/gpt --disk 19M@tank")
+    snapshot = f"{DATASET}/cloud@essaim-1-{'0' * 16}"
+    lab.sh("b", f"zfs snapshot {snapshot} && zfs clone {snapshot} {DATASET}/early")
+    expect_hidden_partitions(lab, "early")
+    lab.sh("b", f"zfs destroy -R {snapshot} && udevadm settle && zfs set volmode=full {DATASET}/cloud")
+    device = expect_hidden_partitions(lab, "cloud")
+
+    lab.sh("b", f"ln -sf {device}p16 {ZVOLS}/cloud")
+    remedy = f"zfs set volmode=dev {DATASET}/cloud"
+    for words in ("vm start cloud", "backup run cloud", f"vm import {lab.configuration('cloud')} --storage wide"):
+        lab.run(words, says=remedy, status=1)
+    lab.sh("b", remedy)
+    lab.run("vm start cloud")
+    lab.run("vm stop cloud")
+
+
 def exported_pool_is_not_empty(lab: ZfsSite) -> None:
     lab.sh("b", "zpool export tank")
     wait_for(lambda: "STORAGE_MISSING" in lab.attempt("doctor examine")[1], "it is a finding", 120, 3)
@@ -104,5 +147,6 @@ def exported_pool_is_not_empty(lab: ZfsSite) -> None:
       lasts=900)
 def zvols(new_site: Any) -> None:
     lab = ZfsSite(new_site)
-    for part in (snapshots_are_independent, imports_in_place, guest_data_stays_inactive, exported_pool_is_not_empty):
+    for part in (snapshots_are_independent, imports_in_place, guest_data_stays_inactive, partitions_stay_inactive,
+                 exported_pool_is_not_empty):
         part(lab)

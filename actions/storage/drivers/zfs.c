@@ -17,6 +17,9 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	else if (pool != NULL && strcmp(pool->health, DIR_NO_MODULE) == 0)
 		SEEN_AS(out, STORAGE_MISSING,
 		        "the ZFS module is not loaded: modprobe zfs, dkms status");
+	else if (pool != NULL && strcmp(pool->health, DIR_NO_KEY) == 0)
+		SEEN_AS(out, STORAGE_MISSING, "the key of '%.50s' is not loaded: zfs load-key -a",
+		        pool->path);
 	else if (found && pool != NULL && strcmp(pool->health, "SUSPENDED") == 0)
 		SEEN_AS(out, STORAGE_STALE,
 		        "the ZFS pool '%.*s' is SUSPENDED: repair its disk, then run zpool clear",
@@ -24,6 +27,8 @@ static void see(const struct storage_row *row, const struct storage_evidence *ev
 	else if (found && pool != NULL && !pool->mounted)
 		SEEN_AS(out, STORAGE_MISSING, "the ZFS pool '%.*s' is %s",
 		        (int)strcspn(pool->path, "/"), pool->path, pool->health);
+	else if (found && pool != NULL && !pool->writable)
+		say(out->why, sizeof out->why, "it is not writable: zfs get readonly");
 }
 
 static int source_of(const struct storage_row *row, const char *volume, char *out, size_t size)

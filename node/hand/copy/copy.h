@@ -59,6 +59,8 @@ void sync_folder_of(const char *path);
 /* These allow a few seconds for a process that is ending. */
 void require_no_writer(const char *path);
 void require_no_user(const char *path);
+/* Fails if `path` names a zvol, but leads to another device. */
+void require_right_link(const char *path);
 /* QEMU cannot open the disk for writing while `fd` is open. */
 void exclude_qemu(int fd);
 /* A number that changes when the file or device is written to. */

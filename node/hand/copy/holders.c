@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/hand/ceph/client.h"
+#include "node/hand/common/zvol_link.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/stamp.h"
 #include "node/hand/volume/pool.h"
@@ -76,6 +77,13 @@ static void require_free(const char *path, bool of_readers)
 			          "'%s' is in use: check with fuser and lsblk on its node", path);
 		usleep(ATTEMPT_US);
 	}
+}
+
+void require_right_link(const char *path)
+{
+	const char *remedy = zvol_link_remedy(path, true);
+	if (remedy != NULL)
+		fail(ZVOL_WRONG_LINK ": %s", path, remedy);
 }
 
 void require_no_writer(const char *path)

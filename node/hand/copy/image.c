@@ -92,6 +92,7 @@ static void open_on_ceph(const char *source, const char *title, bool writable, s
 
 static void open_plain(const char *path, const char *title, int flags, struct image *out)
 {
+	require_right_link(path);
 	int fd = open(path, flags | O_CLOEXEC);
 	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
 	if (size < 0)

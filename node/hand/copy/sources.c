@@ -19,6 +19,7 @@ static void inspect_size(struct disk_copy *disk)
 {
 	const char *path = disk->from.path;
 	struct stat file;
+	require_right_link(path);
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
 	if (size < 0 || fstat(fd, &file) < 0)

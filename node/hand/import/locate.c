@@ -192,6 +192,7 @@ static void locate_file(const struct locator *l, json_t *disk, bool allowed)
 		             "%s is read from the folder of the configuration, not from the one "
 		             "that it names",
 		             device);
+	require_right_link(path);
 	put_text(disk, "path", path);
 	json_object_del(disk, "member");
 	if (proxmox && json_member(disk, "format") == NULL)

@@ -18,8 +18,6 @@
 #include "node/net/host_links.h"
 #include "proto/text/shell.h"
 
-#define ZVOL_LINK_S 5
-
 /* ---- input and output ---- */
 
 /* Each line is one reason, so line breaks become blanks. */
@@ -137,12 +135,9 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 		           ? image_is_unused(disk->source)
 		           : code;
 	}
-	if (source_is_zvol(disk->source) &&
-	    !zvol_link_await(disk->source, starting ? ZVOL_LINK_S : 0) &&
-	    access(disk->source, F_OK) == 0)
-		return virt_fail(VIRT_REFUSED,
-		                 "the link %s leads to another volume\tudevadm trigger",
-		                 disk->source);
+	const char *remedy = zvol_link_remedy(disk->source, starting);
+	if (remedy != NULL)
+		return virt_fail(VIRT_REFUSED, ZVOL_WRONG_LINK "\t%s", disk->source, remedy);
 	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)

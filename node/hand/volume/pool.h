@@ -18,7 +18,7 @@
  *     configure       stores {POOL: ACCESS, ...} from stdin, and defines libvirt's secrets.
  *                     It prints the UUIDs whose state this host has copied into a pool.
  *     backing ...     see zvol_backing.c
- *     owns DEVICE     for udev: succeeds if that zvol has a tag
+ *     owns DEVICE     for udev: fails only if ZFS shows that the zvol is not essaim's
  */
 #ifndef ESSAIM_HAND_POOL_H
 #define ESSAIM_HAND_POOL_H
@@ -80,6 +80,8 @@ void pool_place_of(const char *source, char out[DISK_KEPT_PATH_SIZE]);
 /* Fails unless it exists, and has that tag if `tag` is not empty. */
 struct pool_volume pool_require(const char *source, const char *tag);
 void pool_require_deletable(const char *source);
+/* `earlier` is what the operation's other snapshots in that pool will take. */
+void pool_require_snapshot_space(const char *source, uint64_t earlier);
 /* Checks a source, and sets its sizes. */
 void pool_inspect(const struct disk_list *list, struct disk_copy *disk);
 
@@ -93,9 +95,13 @@ int zvol_backing_main(char **words);
 /* Fails with the client's reason unless `error` is 0. */
 void rbd_check(int error);
 void rbd_verify(const char *place);
-bool zvol_has_tag(const char *device);
+bool zvol_may_be_ours(const char *device);
+bool zvol_has_own_key(const char *source);
+/* A snapshot of a zvol with a reservation takes this much at once. */
+uint64_t zvol_snapshot_bytes(const char *source);
 void zvol_require_working_pool(const char *place);
-void zvol_print_tagged(const char *place, const char *tag);
+/* In the dataset of `source`. A zvol that was received under another name is somebody's copy. */
+void zvol_print_tagged(const char *source, const char *tag);
 void zvol_set_read_only(const char *source, bool read_only);
 /* Overrides sync=disabled, with which a power cut makes DRBD forget which blocks differ. */
 void zvol_honor_flushes(const char *source);

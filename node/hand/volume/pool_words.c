@@ -111,6 +111,7 @@ static void copy(const struct call *c)
 	require_room(c);
 	drop(c);
 	c->kind->drop_snapshot(c->source, c->own);
+	pool_require_snapshot_space(c->source, 0);
 	c->kind->take_snapshot(c->source, c->own);
 	c->kind->clone(c->source, c->own, c->made);
 	c->kind->drop_snapshot(c->source, c->own);
@@ -216,7 +217,7 @@ int pool_main(char **words)
 	struct ceph_image image;
 	bool configures = strcmp(words[0], "configure") == 0;
 	if (words[1] != NULL && strcmp(words[0], "owns") == 0)
-		return zvol_has_tag(words[1]) ? FILE_DONE : FILE_FAILED;
+		return zvol_may_be_ours(words[1]) ? FILE_DONE : FILE_FAILED;
 	if (words[1] != NULL && strcmp(words[0], "backing") == 0)
 		return zvol_backing_main(words + 1);
 	if (!configures &&

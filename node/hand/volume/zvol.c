@@ -1,6 +1,6 @@
 /*
- * zvol.c: zvols (pool.h). The tag is a user property. With volmode=dev the kernel does not read the
- * guest's partitions, and etc/59-essaim-zvol.rules keeps udev from reading anything else.
+ * zvol.c: zvols (pool.h). The tag is a user property. etc/59-essaim-zvol.rules keeps udev from
+ * reading what a guest has written.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -25,10 +25,12 @@
 #define POLL_US 50000
 #define BUSY_POLLS 100 /* udev opens a zvol briefly after each change. */
 #define LINK_S 30
+#define LISTING_LIMIT "4s" /* The daemon allows 10 s for the whole probe. */
 
 #define DATASET(source) ((source) + sizeof ZVOL_PREFIX - 1)
-/* An inherited value does not count. */
-#define TAG_QUERY(name) WORDS(ZFS, "get", "-H", "-s", "local", "-o", "value", TAG_PROPERTY, name)
+/* An inherited value does not count. One that came with `zfs receive` does. */
+#define OWN_VALUES "local,received"
+#define TAG_QUERY(name) WORDS(ZFS, "get", "-H", "-s", OWN_VALUES, "-o", "value", TAG_PROPERTY, name)
 
 /* ---- commands ---- */
 
@@ -60,10 +62,21 @@ static char *run(const char *const *words)
 {
 	for (int polls = 0; !attempt(words); polls++) {
 		if (!complains_of("is busy") || polls == BUSY_POLLS)
-			fail("zfs %s failed: %s", words[1], complaint);
+			fail("zfs %s failed: %s%s", words[1], complaint,
+			     complains_of("out of space")
+			         ? "; free some, or raise the quota: zfs list -o space,quota"
+			         : "");
 		usleep(POLL_US);
 	}
 	return output;
+}
+
+static char *copy_of(const char *text)
+{
+	char *copy = strdup(text);
+	if (copy == NULL)
+		fail("out of memory");
+	return copy;
 }
 
 static char *next_field(char **text)
@@ -88,10 +101,14 @@ static struct space space(const char *place)
 	return (struct space){left, disks_headroom(used + left)};
 }
 
+/* The listing opens each zvol, which takes long in a large or busy pool. That pool still works, so
+ * only the presence of its volumes is unknown then. */
 static void print_volumes(const char *place)
 {
-	char *text =
-	    run(WORDS(ZFS, "list", "-H", "-d", "1", "-t", "volume", "-o", "name", DATASET(place)));
+	if (!attempt(WORDS("timeout", "--foreground", LISTING_LIMIT, ZFS, "list", "-H", "-d", "1",
+	                   "-t", "volume", "-o", "name", DATASET(place))))
+		return;
+	char *text = output;
 	for (const char *name; (name = strsep(&text, "\n")) != NULL;) {
 		if (strrchr(name, '/') != NULL)
 			printf("volume %s\n", strrchr(name, '/') + 1);
@@ -131,29 +148,35 @@ void zvol_require_working_pool(const char *place)
 		fail("the pool of '%s' is %s: zpool status", DATASET(place), health);
 }
 
+static int report_unusable(const char *health)
+{
+	printf("mounted no\nhealth %s\n", health);
+	return FILE_DONE;
+}
+
 static int probe(const char *place)
 {
-	if (access(ZPOOL, X_OK) != 0) {
-		puts("mounted no\nhealth " DIR_NO_TOOL);
-		return FILE_DONE;
-	}
+	if (access(ZPOOL, X_OK) != 0)
+		return report_unusable(DIR_NO_TOOL);
 	char *text = pool_state(place);
-	if (text == NULL) {
-		puts("mounted no\nhealth " DIR_NO_MODULE);
-		return FILE_DONE;
-	}
-	const char *health = next_field(&text);
-	bool works = is_working(health);
-	printf("health %s\nmarker %s\nmounted %s\n", health, next_field(&text),
-	       works ? "yes" : "no");
-	if (!works)
-		return FILE_DONE;
-	if (!attempt(WORDS(ZFS, "list", "-Hp", "-o", "used,available", DATASET(place))))
+	if (text == NULL)
+		return report_unusable(DIR_NO_MODULE);
+	char health[DRBD_WORD_MAX + 1];
+	say(health, sizeof health, "%s", next_field(&text));
+	printf("marker %s\n", next_field(&text));
+	if (!is_working(health))
+		return report_unusable(health);
+	if (!attempt(WORDS(ZFS, "list", "-Hp", "-o", "used,available,readonly,keystatus",
+	                   DATASET(place))))
 		fail_with(complains_of("does not exist") ? FILE_MISSING : FILE_FAILED, "%s",
 		          complaint);
 	text = output;
 	unsigned long long used = next_number(&text), left = next_number(&text);
-	printf("size %llu\nfree %llu\nwritable yes\n", used + left, left);
+	bool writable = strcmp(next_field(&text), "off") == 0;
+	if (strcmp(next_field(&text), "unavailable") == 0)
+		return report_unusable(DIR_NO_KEY);
+	printf("mounted yes\nhealth %s\nsize %llu\nfree %llu\nwritable %s\n", health, used + left,
+	       left, writable ? "yes" : "no");
 	print_volumes(place);
 	return FILE_DONE;
 }
@@ -184,27 +207,62 @@ static uint64_t data_bytes(const char *source)
 	return next_number(&text);
 }
 
-bool zvol_has_tag(const char *device)
+uint64_t zvol_snapshot_bytes(const char *source)
 {
-	char name[ZVOL_NAME_SIZE] = "";
-	return zvol_name_of(device, name) && attempt(TAG_QUERY(name)) && output[0] != '\0';
+	char *text =
+	    run(WORDS(ZFS, "list", "-Hp", "-o", "refreservation,written", DATASET(source)));
+	uint64_t reserved = next_number(&text), written = next_number(&text);
+	return reserved < written ? reserved : written;
 }
 
-void zvol_print_tagged(const char *place, const char *tag)
+bool zvol_has_own_key(const char *source)
 {
-	char *text = run(WORDS(ZFS, "get", "-H", "-d", "1", "-t", "volume", "-s", "local", "-o",
-	                       "name,value", TAG_PROPERTY, DATASET(place)));
+	char *text = run(WORDS(ZFS, "list", "-H", "-o", "encryptionroot", DATASET(source)));
+	return strcmp(next_field(&text), DATASET(source)) == 0;
+}
+
+static bool is_ours(const char *snapshot)
+{
+	return strchr(snapshot, '@') != NULL && pool_is_tag(strchr(snapshot, '@') + 1);
+}
+
+/* A clone has its device before its tag, and may be renamed while udev asks about it. */
+bool zvol_may_be_ours(const char *device)
+{
+	char name[ZVOL_NAME_SIZE] = "";
+	if (access(ZFS, X_OK) != 0)
+		return false;
+	if (!zvol_name_of(device, name))
+		return true;
+	name[strcspn(name, "@")] = '\0'; /* With snapdev=visible, snapshots have devices too. */
+	if (!attempt(TAG_QUERY(name)) || output[0] != '\0' ||
+	    !attempt(WORDS(ZFS, "list", "-H", "-o", "origin", name)))
+		return true;
+	char *text = output;
+	return is_ours(next_field(&text));
+}
+
+void zvol_print_tagged(const char *source, const char *tag)
+{
+	char place[DISK_KEPT_PATH_SIZE];
+	pool_place_of(source, place);
+	char *text = run(WORDS(ZFS, "get", "-H", "-d", "1", "-t", "volume", "-s", OWN_VALUES, "-o",
+	                       "name,source,value", TAG_PROPERTY, DATASET(place)));
 	while (text != NULL && *text != '\0') {
 		const char *name = next_field(&text);
-		if (strcmp(next_field(&text), tag) == 0)
+		bool is_copy =
+		    strcmp(next_field(&text), "local") != 0 && strcmp(name, DATASET(source)) != 0;
+		if (strcmp(next_field(&text), tag) == 0 && !is_copy)
 			printf(ZVOL_PREFIX "%s\n", name);
 	}
 }
 
 static void await(const char *source)
 {
-	if (!zvol_link_await(source, LINK_S))
-		fail("%s has not appeared: udevadm trigger, or check its volmode", source);
+	if (zvol_link_await(source, LINK_S))
+		return;
+	require_right_link(source);
+	fail("%s has not appeared: udevadm trigger, or check its volmode", source);
 }
 
 static void require_unused(const char *source)
@@ -216,16 +274,8 @@ static void require_unused(const char *source)
 /* Lines "NAME\tCLONES", the oldest first. The caller frees them. */
 static char *snapshots_of(const char *source)
 {
-	char *lines = strdup(run(WORDS(ZFS, "list", "-H", "-d", "1", "-t", "snapshot", "-s",
-	                               "createtxg", "-o", "name,clones", DATASET(source))));
-	if (lines == NULL)
-		fail("out of memory");
-	return lines;
-}
-
-static bool is_ours(const char *snapshot)
-{
-	return strchr(snapshot, '@') != NULL && pool_is_tag(strchr(snapshot, '@') + 1);
+	return copy_of(run(WORDS(ZFS, "list", "-H", "-d", "1", "-t", "snapshot", "-s", "createtxg",
+	                         "-o", "name,clones", DATASET(source))));
 }
 
 static bool has_other_snapshots(const char *source)
@@ -256,11 +306,13 @@ static void set_tag(const char *source, const char *tag)
 	run(WORDS(ZFS, "set", tag_word(tag, word), DATASET(source)));
 }
 
-/* A change of the mode replaces the device. */
+/* udev must apply its rules again. A change of the mode makes it do so, by replacing the device. */
 static void hide_contents(const char *source)
 {
 	if (strcmp(run(WORDS(ZFS, "list", "-H", "-o", "volmode", DATASET(source))), "dev\n") != 0)
 		run(WORDS(ZFS, "set", "volmode=dev", DATASET(source)));
+	else if (!attempt(WORDS("udevadm", "trigger", "--parent-match", source)))
+		fail("udevadm trigger failed: %s", complaint);
 }
 
 void zvol_set_read_only(const char *source, bool read_only)
@@ -318,11 +370,42 @@ static void take_snapshot(const char *source, const char *tag)
 	run(WORDS(ZFS, "snapshot", snapshot_name(source, tag, name)));
 }
 
+/* The name of a user property has a colon. */
+static bool is_kept_in_clones(const char *property)
+{
+	static const char *const native[] = {"checksum", "compression",  "copies",         "dedup",
+	                                     "logbias",  "primarycache", "secondarycache", "sync"};
+	for (size_t i = 0; i < sizeof native / sizeof *native; i++) {
+		if (strcmp(property, native[i]) == 0)
+			return true;
+	}
+	return strchr(property, ':') != NULL && strcmp(property, TAG_PROPERTY) != 0;
+}
+
+/* A clone inherits from its parent dataset, and not from its origin. */
+static void copy_properties(const char *source, const char *new_source)
+{
+	char *lines = copy_of(run(
+	    WORDS(ZFS, "get", "-H", "-s", OWN_VALUES, "-o", "property", "all", DATASET(source))));
+	for (char *text = lines, *name, *word; (name = strsep(&text, "\n")) != NULL;) {
+		if (!is_kept_in_clones(name))
+			continue;
+		const char *line =
+		    run(WORDS(ZFS, "get", "-H", "-o", "value", name, DATASET(source)));
+		if (asprintf(&word, "%s=%.*s", name, (int)strlen(line) - 1, line) < 0)
+			fail("out of memory");
+		run(WORDS(ZFS, "set", word, DATASET(new_source)));
+		free(word);
+	}
+	free(lines);
+}
+
 static void clone_volume(const char *source, const char *tag, const char *new_source)
 {
 	char name[WORD_SIZE], word[WORD_SIZE];
 	run(WORDS(ZFS, "clone", "-o", "volmode=dev", "-o", tag_word(tag, word),
 	          snapshot_name(source, tag, name), DATASET(new_source)));
+	copy_properties(source, new_source);
 }
 
 static void drop_snapshot(const char *source, const char *tag)
@@ -335,10 +418,8 @@ static void drop_snapshot(const char *source, const char *tag)
 
 void zvol_drop_snapshots(const char *place, const char *tag)
 {
-	char *lines = strdup(run(
+	char *lines = copy_of(run(
 	    WORDS(ZFS, "list", "-H", "-d", "2", "-t", "snapshot", "-o", "name", DATASET(place))));
-	if (lines == NULL)
-		fail("out of memory");
 	for (char *text = lines, *name; (name = strsep(&text, "\n")) != NULL;) {
 		if (is_ours(name) && strcmp(strchr(name, '@') + 1, tag) == 0)
 			run(WORDS(ZFS, "destroy", "-d", name));

@@ -44,7 +44,7 @@ static struct pool_volume require_own(const struct backing *b)
 
 static void list(const struct backing *b)
 {
-	zvol_print_tagged(b->place, b->tag);
+	zvol_print_tagged(b->source, b->tag);
 }
 
 static void print_data(const struct backing *b)

@@ -217,8 +217,8 @@ ZPOOL = """#!/bin/sh
 read free health < POOL
 case "$*" in
 "list -Hp -o health,guid tank") printf '%s\\t11744073709551616000\\n' $health;;
-"list -Hp -o used,available tank/vms") printf '%s\\t%s\\n' $((10200547328 - free)) $free;;
-*"-t volume"*) ;;
+"list -Hp -o used,available,readonly,keystatus tank/vms") printf '%s\\t%s\\toff\\t-\\n' $((10200547328 - free)) $free;;
+*"-t volume"*) [ ! -e POOL.slow ] || exec sleep 60;;
 *) echo "usage: $*" >&2; exit 2;;
 esac
 """
@@ -264,6 +264,7 @@ def zfs_pool(clusters):
     is_now("5100273664 UNAVAIL")
     become("missing", "the ZFS pool 'tank' is UNAVAIL")
     c.found(3, "STORAGE_MISSING", "n1", says=("tank",))
+    open(pool + ".slow", "w").close()  # Listing its volumes now takes longer than a probe may.
     is_now("5100273664 DEGRADED")  # it works
     become("fine")
     os.remove(pool)
