@@ -98,7 +98,7 @@ static void write_block(struct filler *f, uint64_t offset, struct bytes data)
 			continue;
 		struct extent extent = {.number = run, .payload = {data.data + at, run}};
 		note_zeros(f, offset + at);
-		space_take(&f->guard, run);
+		space_take(&f->guard, f->image.fd, run);
 		image_write(&f->image, offset + at, extent.payload);
 		hash_data(extent.payload, extent.hash);
 		verify_data(&f->verifier, offset + at, &extent);

@@ -79,8 +79,9 @@ struct space_guard {
 	uint64_t allowed_bytes; /* until the next measurement */
 };
 
-/* Call it before each write. Fails if one of the targets has less than its headroom. */
-void space_take(struct space_guard *guard, uint64_t size_bytes);
+/* Call it before each write. Fails if one of the targets has less than its headroom.
+ * `fd` is the target that this process writes to, or -1. */
+void space_take(struct space_guard *guard, int fd, uint64_t size_bytes);
 /* Prints that failure's reason on stdout, if it applies to this target. */
 void space_report_shortage(const struct disk_end *end);
 

@@ -42,7 +42,7 @@ static struct space_guard guard;
 
 static void take_space(size_t size)
 {
-	space_take(&guard, size);
+	space_take(&guard, -1, size);
 }
 
 static void forward(const char *path)

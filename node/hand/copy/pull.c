@@ -150,7 +150,7 @@ static void submit_zeros(struct pull *p, uint64_t end)
 
 static void write_data(struct pull *p, const struct extent *extent)
 {
-	space_take(&p->space, extent->payload.size);
+	space_take(&p->space, p->image.fd, extent->payload.size);
 	image_write(&p->image, p->offset, extent->payload);
 	verify_data(&p->verifier, p->offset, extent);
 	if (!p->progress->advanced)

@@ -3,6 +3,7 @@
  * thin disks there would be paused.
  */
 #include <stdio.h>
+#include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "node/hand/copy/copy.h"
@@ -32,7 +33,7 @@ static uint64_t next_step(const struct disk_end *end, struct step_why *why)
 	                              : smaller(half + POOL_STEP_MIN, POOL_STEP_MAX);
 }
 
-void space_take(struct space_guard *guard, uint64_t size_bytes)
+void space_take(struct space_guard *guard, int fd, uint64_t size_bytes)
 {
 	struct step_why why;
 	if (guard->allowed_bytes > size_bytes) {
@@ -41,7 +42,11 @@ void space_take(struct space_guard *guard, uint64_t size_bytes)
 	}
 	guard->allowed_bytes = UINT64_MAX;
 	for (uint32_t i = 0; i < guard->count; i++) {
-		uint64_t step = next_step(&guard->disks[i].to, &why);
+		const struct disk_end *end = &guard->disks[i].to;
+		/* Unlike a file system, a pool does not count what is still in the page cache. */
+		if (fd >= 0 && end->kind != DISK_FILE && fdatasync(fd) < 0)
+			fail_errno("write", "the new disk");
+		uint64_t step = next_step(end, &why);
 		if (step == 0)
 			fail("%s", why.text);
 		guard->allowed_bytes = smaller(guard->allowed_bytes, step);

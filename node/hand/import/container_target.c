@@ -210,7 +210,7 @@ static bool wait_for_driver(pid_t driver, const struct disk_copy *volume)
 	struct pollfd end = {pidfd_open(driver, 0), POLLIN, 0};
 	while (end.fd >= 0 && poll(&end, 1, SPACE_CHECK_MS) == 0) {
 		struct space_guard guard = {.disks = volume, .count = disk_is_thin(volume)};
-		space_take(&guard, 0);
+		space_take(&guard, -1, 0);
 	}
 	waitpid(driver, &status, 0);
 	close(end.fd);

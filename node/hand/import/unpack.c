@@ -111,7 +111,7 @@ static void put_data(struct target *t, const void *data, size_t size, uint64_t o
 	if (offset >= size_of(t))
 		return;
 	size = size < size_of(t) - offset ? size : size_of(t) - offset;
-	space_take(&t->space, size);
+	space_take(&t->space, t->fd, size);
 	write_at(t, data, size, offset);
 	unsynced += size;
 	if (unsynced >= WRITE_BEHIND) {
@@ -144,7 +144,7 @@ static struct target *target_of(const char *member)
 static void show_percent(const struct target *t, unsigned percent)
 {
 	struct space_guard guard = {.disks = t->space.disks, .count = t->space.count};
-	space_take(&guard, 0);
+	space_take(&guard, t->fd, 0);
 	show_progress(size_of(t) / 100 * percent);
 }
 
