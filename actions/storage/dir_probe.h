@@ -14,6 +14,8 @@
 #include "proto/records/storage.h"
 #include "actions/engine/verb.h"
 
+#define DIR_NO_KEY "locked" /* the health of a ZFS dataset whose encryption key is not loaded */
+
 /* What has to be asked for that storage. False: nothing, it is none of folders or pools. */
 bool dir_probe_call(const struct storage_row *row, struct command_line *out);
 /* What is looked at for it, without anything seen. */

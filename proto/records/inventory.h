@@ -245,7 +245,6 @@ enum dir_kind { DIR_FOLDER = 0, DIR_NFS = 1, DIR_POOL = 2, DIR_KINDS };
 #define DIR_LOST_MAX 8
 #define DIR_NO_TOOL "uninstalled"
 #define DIR_NO_MODULE "unloaded" /* likewise: the kernel has no ZFS */
-#define DIR_NO_KEY "locked"      /* likewise: the key of an encrypted dataset is not loaded */
 
 struct dir_seen {
 	enum dir_kind kind;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/dir_probe.h"
 #include "actions/storage/drivers/shared.h"
 
 static void see(const struct storage_row *row, const struct storage_evidence *evidence,

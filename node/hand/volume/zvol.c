@@ -12,6 +12,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
+#include "actions/storage/dir_probe.h"
 #include "node/hand/common/child.h"
 #include "node/hand/common/zvol_link.h"
 #include "node/hand/volume/pool.h"
