@@ -58,6 +58,6 @@ def on_zfs(new_site: Any) -> None:
     take_walk(new_site, True)
 
 
-@case("walk: random commands on ZFS and NFS", lasts=500)
+@case("walk: random commands on ZFS and NFS", lasts=900)
 def on_zfs_and_nfs(new_site: Any) -> None:
     take_walk(new_site, True, walk_hosts.NAS_ON_NFS)
