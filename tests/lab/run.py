@@ -115,6 +115,7 @@ def main():
                 cached.fetch()
         if any("zfs" in c.sentence.lower() for c in chosen):
             zfs_build.zfs_archive()
+            zfs_build.initramfs_archive()
     except image.CannotBuild as reason:
         print(f"skipped: the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")
         return 77

@@ -36,7 +36,7 @@ def programs() -> bytes:
              "usr/lib/sysusers.d/essaim.conf": ROOT / "debian/essaim.sysusers",
              "etc/libvirt/hooks/qemu.d/essaim": ROOT / "etc/libvirt-hook",
              "etc/udev/rules.d/59-essaim-zvol.rules": ROOT / "etc/59-essaim-zvol.rules"}
-    helpers = [*BUILD.glob("node/hand/essaim-*"), ROOT / "debian/essaim-maintain"]
+    helpers = [*BUILD.glob("node/hand/essaim-*"), ROOT / "debian/essaim-maintain", ROOT / "etc/essaim-owns-zvol"]
     files |= {f"usr/libexec/essaim/{path.name}": path for path in helpers if path.is_file() and "lxc" not in path.name}
     files |= {f"etc/systemd/system/{path.name.removeprefix('essaim.')}": path
               for path in ROOT.glob("debian/essaim.essaim*")}

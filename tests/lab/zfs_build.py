@@ -9,11 +9,14 @@ import os
 import re
 import shutil
 import tempfile
+from typing import Callable
 
 from image import RELEASE
 from kernel import KERNEL, cache_folder, fingerprint, run
 
 HEADERS = KERNEL.replace("image", "headers")
+INITRAMFS_TOOLS = ("initramfs-tools", "initramfs-tools-core", "klibc-utils", "libklibc", "cpio", "busybox",
+                   "linux-base")
 DOWNLOAD = ("apt-get", "-o", "APT::Sandbox::User=root", "download")
 
 
@@ -50,31 +53,48 @@ def extract_headers(tree: str) -> tuple[str, str]:
     return common, specific
 
 
-def build(archive: str) -> None:
-    with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
-        tree, sources, contrib = f"{work}/tree", f"{work}/sources", contrib_options(work)
-        tools = ["zfsutils-linux", *dependencies("zfsutils-linux", "lib(?:nvpair|uutil|zfs|zpool)", *contrib)]
-        extract(tools, tree, *contrib)
-        extract(["zfs-dkms"], sources, *contrib)
-        common, specific = extract_headers(sources)
-        source, = glob.glob(f"{sources}/usr/src/zfs-*")
-        run("./configure", "--with-config=kernel", f"--with-linux={common}", f"--with-linux-obj={specific}", cwd=source)
-        run("make", f"-j{os.cpu_count()}", cwd=source)
-        modules = f"{tree}/usr/lib/modules/{specific.split('linux-headers-')[-1]}/extra"
-        os.makedirs(modules)
-        for module in glob.glob(f"{source}/module/**/*.ko", recursive=True):
-            run("strip", "--strip-debug", shutil.copy(module, modules))
-        run("tar", "-C", tree, "--exclude=./usr/share/doc", "--exclude=./usr/share/man", "-cf", archive + ".part", ".")
-        os.rename(archive + ".part", archive)
+def build_zfs(work: str, tree: str) -> None:
+    print("     OpenZFS is not in the cache: building its modules, about ten minutes", flush=True)
+    sources, contrib = f"{work}/sources", contrib_options(work)
+    tools = ["zfsutils-linux", *dependencies("zfsutils-linux", "lib(?:nvpair|uutil|zfs|zpool)", *contrib)]
+    extract(tools, tree, *contrib)
+    extract(["zfs-dkms"], sources, *contrib)
+    common, specific = extract_headers(sources)
+    source, = glob.glob(f"{sources}/usr/src/zfs-*")
+    run("./configure", "--with-config=kernel", f"--with-linux={common}", f"--with-linux-obj={specific}", cwd=source)
+    run("make", f"-j{os.cpu_count()}", cwd=source)
+    modules = f"{tree}/usr/lib/modules/{specific.split('linux-headers-')[-1]}/extra"
+    os.makedirs(modules)
+    for module in glob.glob(f"{source}/module/**/*.ko", recursive=True):
+        run("strip", "--strip-debug", shutil.copy(module, modules))
 
 
-def zfs_archive() -> bytes:
+def fetch_initramfs_tools(work: str, tree: str) -> None:
+    extract(["zfs-initramfs"], tree, *contrib_options(work))
+    os.makedirs(f"{tree}/root/initramfs")
+    run(*DOWNLOAD, *INITRAMFS_TOOLS, *dependencies("initramfs-tools-core", "(?:initramfs-tools|dracut)-"),
+        cwd=f"{tree}/root/initramfs")
+
+
+def cached_archive(name: str, fill: Callable[[str, str], None]) -> bytes:
     """A tar archive for the root of a whole host."""
-    archive = os.path.join(cache_folder(), f"zfs-{fingerprint([], (KERNEL,))}.tar")
+    archive = os.path.join(cache_folder(), f"{name}-{fingerprint([], (KERNEL,))}.tar")
     with open(archive + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(archive):
-            print("     OpenZFS is not in the cache: building its modules, about ten minutes", flush=True)
-            build(archive)
+            with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
+                fill(work, f"{work}/tree")
+                run("tar", "-C", f"{work}/tree", "--exclude=./usr/share/doc", "--exclude=./usr/share/man",
+                    "-cf", archive + ".part", ".")
+            os.rename(archive + ".part", archive)
     with open(archive, "rb") as built:
         return built.read()
+
+
+def zfs_archive() -> bytes:
+    return cached_archive("zfs", build_zfs)
+
+
+def initramfs_archive() -> bytes:
+    """The files of zfs-initramfs, and the packages of initramfs-tools in /root/initramfs."""
+    return cached_archive("zfs-initramfs", fetch_initramfs_tools)

@@ -17,7 +17,7 @@
 #define UDEV_S 5
 #define PARTITION "-part"
 
-bool zvol_name_of(const char *device, char out[ZVOL_NAME_SIZE])
+static bool zvol_name_of(const char *device, char out[ZVOL_NAME_SIZE])
 {
 	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	bool named = fd >= 0 && ioctl(fd, BLKZNAME, out) == 0;

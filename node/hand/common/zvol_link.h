@@ -11,8 +11,6 @@
 #define ZVOL_BLOCK_BYTES 16384 /* of those that essaim creates */
 #define ZVOL_WRONG_LINK "the link %s leads to another volume or to a partition"
 
-/* The dataset behind a device. False: it is not a zvol. */
-bool zvol_name_of(const char *device, char out[ZVOL_NAME_SIZE]);
 /* Waits at most that long until the link leads to the zvol that it names, or to its partition. */
 bool zvol_link_await(const char *link, int seconds);
 /* If `path` is such a link and leads elsewhere, returns the command that corrects it, else NULL.

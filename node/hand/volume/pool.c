@@ -12,6 +12,7 @@
 
 /* ---- any volume ---- */
 
+/* etc/essaim-owns-zvol recognizes this form too. */
 bool pool_is_tag(const char *name)
 {
 	int end = 0, hash = 0;

@@ -18,7 +18,6 @@
  *     configure       stores {POOL: ACCESS, ...} from stdin, and defines libvirt's secrets.
  *                     It prints the UUIDs whose state this host has copied into a pool.
  *     backing ...     see zvol_backing.c
- *     owns DEVICE     for udev: fails only if ZFS shows that the zvol is not essaim's
  */
 #ifndef ESSAIM_HAND_POOL_H
 #define ESSAIM_HAND_POOL_H
@@ -95,7 +94,6 @@ int zvol_backing_main(char **words);
 /* Fails with the client's reason unless `error` is 0. */
 void rbd_check(int error);
 void rbd_verify(const char *place);
-bool zvol_may_be_ours(const char *device);
 bool zvol_has_own_key(const char *source);
 /* A snapshot of a zvol with a reservation takes this much at once. */
 uint64_t zvol_snapshot_bytes(const char *source);

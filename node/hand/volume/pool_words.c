@@ -216,8 +216,6 @@ int pool_main(char **words)
 {
 	struct ceph_image image;
 	bool configures = strcmp(words[0], "configure") == 0;
-	if (words[1] != NULL && strcmp(words[0], "owns") == 0)
-		return zvol_may_be_ours(words[1]) ? FILE_DONE : FILE_FAILED;
 	if (words[1] != NULL && strcmp(words[0], "backing") == 0)
 		return zvol_backing_main(words + 1);
 	if (!configures &&

@@ -227,22 +227,6 @@ static bool is_ours(const char *snapshot)
 	return strchr(snapshot, '@') != NULL && pool_is_tag(strchr(snapshot, '@') + 1);
 }
 
-/* A clone has its device before its tag, and may be renamed while udev asks about it. */
-bool zvol_may_be_ours(const char *device)
-{
-	char name[ZVOL_NAME_SIZE] = "";
-	if (access(ZFS, X_OK) != 0)
-		return false;
-	if (!zvol_name_of(device, name))
-		return true;
-	name[strcspn(name, "@")] = '\0'; /* With snapdev=visible, snapshots have devices too. */
-	if (!attempt(TAG_QUERY(name)) || output[0] != '\0' ||
-	    !attempt(WORDS(ZFS, "list", "-H", "-o", "origin", name)))
-		return true;
-	char *text = output;
-	return is_ours(next_field(&text));
-}
-
 void zvol_print_tagged(const char *source, const char *tag)
 {
 	char place[DISK_KEPT_PATH_SIZE];
