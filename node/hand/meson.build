@@ -106,6 +106,8 @@ copy_sources = files(
   'volume/pool.c',
   'volume/pool_words.c',
   'volume/rbd.c',
+  'volume/zfs_command.c',
+  'volume/zfs_pool.c',
   'volume/zvol.c',
   'volume/zvol_backing.c',
 )
@@ -255,6 +257,8 @@ backup_sources = files(
   'volume/logical.c',
   'volume/pool.c',
   'volume/rbd.c',
+  'volume/zfs_command.c',
+  'volume/zfs_pool.c',
   'volume/zvol.c',
   'lxc/definition.c',
   '../random_bytes.c',

@@ -5,8 +5,6 @@
 
 #include "actions/engine/verb.h"
 #include "actions/storage/disk_kept.h"
-#include "proto/text/shell.h"
-#include "proto/text/value.h"
 
 #define TAG_HASH_DIGITS 16
 
@@ -46,27 +44,6 @@ void pool_require_deletable(const char *source)
 		          "'%s' has snapshots that essaim did not take: remove them first (%s)",
 		          source, source_is_ceph(source) ? "rbd snap ls" : "zfs list -t snapshot");
 	pool_kind_of(source)->require_unused(source);
-}
-
-static uint64_t snapshot_bytes(const char *source)
-{
-	return source_is_zvol(source) ? zvol_snapshot_bytes(source) : 0;
-}
-
-void pool_require_snapshot_space(const char *source, uint64_t earlier)
-{
-	char place[DISK_KEPT_PATH_SIZE], size[SIZE_SAID];
-	uint64_t bytes = snapshot_bytes(source);
-	if (bytes == 0)
-		return;
-	pool_place_of(source, place);
-	struct space space = zvol_kind.space(place);
-	if (earlier + bytes + space.headroom_bytes > space.free_bytes)
-		fail_with(CAUSE_EXIT(CAUSE_NO_SPACE),
-		          "'%s' has a reservation, so its snapshot takes %s, which the pool cannot "
-		          "spare: zfs set refreservation=none %s",
-		          source, size_say(bytes, true, size),
-		          SHELL_WORD(source + strlen(ZVOL_PREFIX)));
 }
 
 void pool_inspect(const struct disk_list *list, struct disk_copy *disk)
@@ -157,10 +134,8 @@ static void require_adoptable(const struct new_disk *t)
 		          "'%s' has the tag %s, so this or another cluster may need it: leave out "
 		          "--in-place to copy it",
 		          t->end->path, volume.tag);
-	if (source_is_zvol(t->end->path) && zvol_has_own_key(t->end->path))
-		fail("'%s' has an encryption key of its own, which a revert would move to another "
-		     "name: use its dataset's key (zfs change-key -i), or leave out --in-place",
-		     t->end->path);
+	if (kind_of(t)->require_adoptable != NULL)
+		kind_of(t)->require_adoptable(t->end->path);
 }
 
 static void create(const struct new_disk *t)
@@ -216,17 +191,23 @@ static void discard(const struct new_disk *t)
 	}
 }
 
+static void require_snapshot_space(const struct new_disk *t)
+{
+	uint64_t needed = 0;
+	for (const struct disk_copy *disk = t->list->disks; disk <= t->disk; disk++) {
+		if (disk == t->disk ||
+		    (disk->shares && strncmp(disk->from.path, t->folder, strlen(t->folder)) == 0))
+			needed += kind_of(t)->require_snapshot_space(disk->from.path, needed);
+	}
+}
+
 static struct sharing prepare_sharing(const struct new_disk *t)
 {
 	discard(t);
 	require_name(t);
 	target_require_space(t);
-	uint64_t earlier = 0;
-	for (const struct disk_copy *disk = t->list->disks; disk < t->disk; disk++) {
-		if (disk->shares && strncmp(disk->from.path, t->folder, strlen(t->folder)) == 0)
-			earlier += snapshot_bytes(disk->from.path);
-	}
-	pool_require_snapshot_space(t->disk->from.path, earlier);
+	if (kind_of(t)->require_snapshot_space != NULL)
+		require_snapshot_space(t);
 	return (struct sharing){0};
 }
 

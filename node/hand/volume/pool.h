@@ -39,6 +39,10 @@ struct pool_kind {
 	struct pool_volume (*look)(const char *source);
 	uint64_t (*data_bytes)(const char *source);
 	void (*require_unused)(const char *source);
+	/* These two may be NULL. The second returns the bytes that the snapshot takes at once.
+	 * `earlier` is what the operation's other snapshots in that pool will take. */
+	void (*require_adoptable)(const char *source);
+	uint64_t (*require_snapshot_space)(const char *source, uint64_t earlier);
 	/* Whether it has snapshots that essaim did not take. */
 	bool (*has_other_snapshots)(const char *source);
 	/* Returns once it can be opened. */
@@ -79,8 +83,6 @@ void pool_place_of(const char *source, char out[DISK_KEPT_PATH_SIZE]);
 /* Fails unless it exists, and has that tag if `tag` is not empty. */
 struct pool_volume pool_require(const char *source, const char *tag);
 void pool_require_deletable(const char *source);
-/* `earlier` is what the operation's other snapshots in that pool will take. */
-void pool_require_snapshot_space(const char *source, uint64_t earlier);
 /* Checks a source, and sets its sizes. */
 void pool_inspect(const struct disk_list *list, struct disk_copy *disk);
 
@@ -89,14 +91,11 @@ void pool_inspect(const struct disk_list *list, struct disk_copy *disk);
 int pool_main(char **words);
 int zvol_backing_main(char **words);
 
-/* ---- rbd.c, zvol.c ---- */
+/* ---- rbd.c, zfs_pool.c, zvol.c ---- */
 
 /* Fails with the client's reason unless `error` is 0. */
 void rbd_check(int error);
 void rbd_verify(const char *place);
-bool zvol_has_own_key(const char *source);
-/* A snapshot of a zvol with a reservation takes this much at once. */
-uint64_t zvol_snapshot_bytes(const char *source);
 void zvol_require_working_pool(const char *place);
 /* In the dataset of `source`. A zvol that was received under another name is somebody's copy. */
 void zvol_print_tagged(const char *source, const char *tag);

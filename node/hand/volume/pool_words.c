@@ -111,7 +111,8 @@ static void copy(const struct call *c)
 	require_room(c);
 	drop(c);
 	c->kind->drop_snapshot(c->source, c->own);
-	pool_require_snapshot_space(c->source, 0);
+	if (c->kind->require_snapshot_space != NULL)
+		c->kind->require_snapshot_space(c->source, 0);
 	c->kind->take_snapshot(c->source, c->own);
 	c->kind->clone(c->source, c->own, c->made);
 	c->kind->drop_snapshot(c->source, c->own);
