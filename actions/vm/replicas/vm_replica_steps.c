@@ -105,10 +105,10 @@ CHECK(vm_may_attach_state)
 	/* The host creates the volume, and fills it while the machine runs. */
 	if (row == NULL || !row->restart)
 		return STEP_SKIP;
-	return verdict_why(
-	    why, STEP_WAIT,
-	    "it does not exist yet: essaim volume create %s/%s " VM_STATE_VOLUME_SIZE,
-	    replicas->state.storage, replicas->state.volume);
+	return verdict_why(why, STEP_WAIT,
+	                   "it is not ready yet. If 'essaim op list' does not show its creation: "
+	                   "essaim volume create %s/%s " VM_STATE_VOLUME_SIZE,
+	                   replicas->state.storage, replicas->state.volume);
 }
 
 static bool loads_from_pool(CONTEXT, char out[DISK_PATH_SIZE])
