@@ -8,11 +8,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <poll.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -24,6 +26,7 @@
 
 #define WORK_FOLDER RUN_FOLDER "/unpack"
 #define SMALL_TEMPLATE ((size_t)4 << 20) /* Reading its first header may reach its end. */
+#define FLUSH_MS 500
 #define PIECE ((size_t)1 << 16)
 
 /* ---- reading ---- */
@@ -136,6 +139,20 @@ static int unpack(struct tree *t)
 	return code == VIRT_DONE && chdir("/") < 0 ? tree_fail(t, "/") : code;
 }
 
+/* An import watches the free space of a thin pool, which does not count cached writes.
+ * Returns 0, or the errno of the first flush that failed. */
+static int flush_until_exit(pid_t child, int root)
+{
+	int error = 0;
+	struct pollfd end = {pidfd_open(child, 0), POLLIN, 0};
+	if (end.fd < 0)
+		return 0;
+	while (error == 0 && poll(&end, 1, FLUSH_MS) == 0)
+		error = syncfs(root) < 0 ? errno : 0;
+	close(end.fd);
+	return error;
+}
+
 static int fill_root(const char *uuid, struct tree *t, const json_t *settings)
 {
 	int root = open(WORK_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -148,12 +165,13 @@ static int fill_root(const char *uuid, struct tree *t, const json_t *settings)
 			code = t->imported ? guest_adapt(settings) : guest_setup(uuid, settings);
 		_exit(code);
 	}
+	int error = child > 0 && t->imported ? flush_until_exit(child, root) : 0;
 	int code = wait_for_child(child);
-	if (code == VIRT_DONE && syncfs(root) < 0)
+	if (code == VIRT_DONE && (error != 0 || syncfs(root) < 0))
 		return virt_fail(
 		    VIRT_REFUSED,
 		    "cannot write the volume: %s; its storage may be full\tessaim storage list",
-		    strerror(errno));
+		    strerror(error != 0 ? error : errno));
 	close(root);
 	return code;
 }
