@@ -263,14 +263,22 @@ static void print_absent(const struct disk_list *list, const bool found[DISKS_MA
 	}
 }
 
+/* The tag of a disk that never was a volume exists only in the ledger. */
+static const char *tag_on_disk(const struct disk_list *list, uint32_t index)
+{
+	const struct disk_end *end = kept_end(list, index);
+	return is_snapshot(list) || end->volume[0] != '\0' ? end->tag : "";
+}
+
 /* All are checked first, so that a refusal leaves the state whole. */
 void sources_delete(const struct disk_list *list)
 {
 	char kept[DISKS_MAX][DISK_KEPT_PATH_SIZE];
 	bool found[DISKS_MAX] = {0};
 	for (uint32_t i = 0; i < list->count; i++)
-		found[i] = disk_kept_path(list, i, kept[i]) &&
-		           driver_of(kept_end(list, i))->require_deletable(kept[i]);
+		found[i] =
+		    disk_kept_path(list, i, kept[i]) &&
+		    driver_of(kept_end(list, i))->require_deletable(kept[i], tag_on_disk(list, i));
 	for (uint32_t i = 0; i < list->count; i++) {
 		if (found[i])
 			driver_of(kept_end(list, i))->remove(kept[i]);

@@ -141,9 +141,11 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)
-		return virt_fail(errno == ENOENT ? CAUSE_EXIT(CAUSE_MISSING) : VIRT_REFUSED,
-		                 "its %s %s cannot be used: %s\tessaim volume list",
-		                 vm_need_kind_name(disk->kind), disk->source, strerror(errno));
+		return virt_fail(
+		    errno == ENOENT ? CAUSE_EXIT(CAUSE_MISSING) : VIRT_REFUSED,
+		    "its %s %s cannot be used: %s%s\tessaim volume list",
+		    vm_need_kind_name(disk->kind), disk->source, strerror(errno),
+		    source_is_zvol(disk->source) ? " (if the zvol exists: udevadm trigger)" : "");
 	if (!S_ISBLK(file.st_mode) || !is_exclusive(disk))
 		return VIRT_DONE;
 	int fd = open(disk->source, O_RDONLY | O_EXCL | O_CLOEXEC);

@@ -166,8 +166,7 @@ void logical_inspect(const struct disk_list *list, struct disk_copy *disk)
 	if (volume.open && !source_may_be_used(list, disk))
 		require_closed(from->path);
 	if (from->tag[0] != '\0' && !volume.tagged)
-		fail("'%s' is not the recorded volume, since it lacks the tag %s", from->path,
-		     from->tag);
+		fail(NOT_RECORDED, from->path, from->tag);
 	if (list->move && volume.has_snapshots)
 		fail("'%s' has snapshots, which cannot be moved: remove them first (essaim volume "
 		     "list)",
@@ -181,9 +180,11 @@ static bool exists(const char *path)
 	return logical_look(path, "").exists;
 }
 
-static bool require_deletable(const char *path)
+static bool require_deletable(const char *path, const char *tag)
 {
-	struct logical_volume volume = logical_look(path, "");
+	struct logical_volume volume = logical_look(path, tag);
+	if (volume.exists && tag[0] != '\0' && !volume.tagged)
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED_ADVICE, path, tag);
 	if (volume.has_snapshots)
 		fail("'%s' has snapshots, which would be deleted with it: lvs lists them", path);
 	if (volume.open)

@@ -31,18 +31,13 @@ struct pool_volume pool_require(const char *source, const char *tag)
 	if (!volume.exists)
 		fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", source);
 	if (tag[0] != '\0' && strcmp(volume.tag, tag) != 0)
-		fail_with(CAUSE_EXIT(CAUSE_EXISTS),
-		          "'%s' is not the recorded volume, since it lacks the tag %s", source,
-		          tag);
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED, source, tag);
 	return volume;
 }
 
 void pool_require_deletable(const char *source)
 {
-	if (pool_kind_of(source)->has_other_snapshots(source))
-		fail_with(CAUSE_EXIT(CAUSE_IN_USE),
-		          "'%s' has snapshots that essaim did not take: remove them first (%s)",
-		          source, source_is_ceph(source) ? "rbd snap ls" : "zfs list -t snapshot");
+	pool_kind_of(source)->require_own_snapshots(source);
 	pool_kind_of(source)->require_unused(source);
 }
 
@@ -54,8 +49,8 @@ void pool_inspect(const struct disk_list *list, struct disk_copy *disk)
 		fail("'%s' holds a qcow2 image, but essaim copies only raw disks from a pool",
 		     source);
 	disk->size_bytes = pool_require(source, disk->from.tag).size_bytes;
-	if (list->move && disk->from.kind == DISK_POOLED && kind->has_other_snapshots(source))
-		pool_require_deletable(source);
+	if (list->move && disk->from.kind == DISK_POOLED)
+		kind->require_own_snapshots(source);
 	if (!source_may_be_used(list, disk) && !disk->shares)
 		kind->require_unused(source);
 	else if (!source_may_be_used(list, disk))
@@ -68,12 +63,15 @@ static bool exists(const char *source)
 	return pool_kind_of(source)->look(source).exists;
 }
 
-static bool require_deletable(const char *source)
+static bool require_deletable(const char *source, const char *tag)
 {
-	bool found = exists(source);
-	if (found)
-		pool_require_deletable(source);
-	return found;
+	struct pool_volume volume = pool_kind_of(source)->look(source);
+	if (!volume.exists)
+		return false;
+	if (tag[0] != '\0' && strcmp(volume.tag, tag) != 0)
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED_ADVICE, source, tag);
+	pool_require_deletable(source);
+	return true;
 }
 
 static void rename_volume(const char *source, const char *new_source)

@@ -24,6 +24,8 @@
 
 #include "node/hand/volume/volume.h"
 
+#define OTHER_SNAPSHOTS "'%s' has snapshots that essaim did not take: remove them first (%s)"
+
 struct pool_volume {
 	bool exists;
 	uint64_t size_bytes;
@@ -43,8 +45,8 @@ struct pool_kind {
 	 * `earlier` is what the operation's other snapshots in that pool will take. */
 	void (*require_adoptable)(const char *source);
 	uint64_t (*require_snapshot_space)(const char *source, uint64_t earlier);
-	/* Whether it has snapshots that essaim did not take. */
-	bool (*has_other_snapshots)(const char *source);
+	/* Fails if somebody else has taken a snapshot of it, or depends on one. */
+	void (*require_own_snapshots)(const char *source);
 	/* Returns once it can be opened. */
 	void (*await)(const char *source);
 

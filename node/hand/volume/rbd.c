@@ -243,14 +243,15 @@ static bool is_ours(const json_t *snapshot)
 	return pool_is_tag(text_at(snapshot, "name"));
 }
 
-static bool has_other_snapshots(const char *source)
+static void require_own_snapshots(const char *source)
 {
 	json_t *snapshots = snapshots_of(source);
 	bool found = false;
 	for (size_t i = 0; i < json_array_size(snapshots); i++)
 		found |= !is_ours(json_array_get(snapshots, i));
 	json_decref(snapshots);
-	return found;
+	if (found)
+		fail_with(CAUSE_EXIT(CAUSE_IN_USE), OTHER_SNAPSHOTS, source, "rbd snap ls");
 }
 
 /* ---- changing ---- */
@@ -348,7 +349,7 @@ const struct pool_kind rbd_kind = {
     .look = look,
     .data_bytes = data_bytes,
     .require_unused = require_no_user,
-    .has_other_snapshots = has_other_snapshots,
+    .require_own_snapshots = require_own_snapshots,
     .await = skip_deactivation,
     .create = create,
     .extend = extend,

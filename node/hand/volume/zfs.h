@@ -9,6 +9,9 @@
 
 #define ZFS "/sbin/zfs"
 #define ZPOOL "/sbin/zpool"
+#define TAG_PROPERTY "essaim:tag"
+/* An inherited value does not count. One that came with `zfs receive` does. */
+#define OWN_VALUES "local,received"
 #define DATASET(source) ((source) + sizeof ZVOL_PREFIX - 1)
 
 /* ---- zfs_command.c ---- */

@@ -2,12 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "node/hand/volume/zfs.h"
 
 #define POLL_US 50000
-#define BUSY_POLLS 100 /* udev opens a zvol briefly after each change. */
+#define BUSY_S 30 /* udev opens a zvol briefly after each change. */
 
 char *zfs_output, zfs_error[400];
 
@@ -32,14 +33,25 @@ bool zfs_error_has(const char *text)
 	return strstr(zfs_error, text) != NULL;
 }
 
+static const char *advice(void)
+{
+	if (zfs_error_has("out of space") || zfs_error_has("available space"))
+		return "; free some, or raise the quota: zfs list -o space,quota";
+	return zfs_error_has("is busy") ? "; a process may have it open: fuser -v /dev/zd*" : "";
+}
+
+static time_t now_seconds(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec;
+}
+
 char *zfs_run(const char *const *words)
 {
-	for (int polls = 0; !zfs_try(words); polls++) {
-		if (!zfs_error_has("is busy") || polls == BUSY_POLLS)
-			fail("zfs %s failed: %s%s", words[1], zfs_error,
-			     zfs_error_has("out of space")
-			         ? "; free some, or raise the quota: zfs list -o space,quota"
-			         : "");
+	for (time_t end = now_seconds() + BUSY_S; !zfs_try(words);) {
+		if (!zfs_error_has("is busy") || now_seconds() > end)
+			fail("zfs %s failed: %s%s", words[1], zfs_error, advice());
 		usleep(POLL_US);
 	}
 	return zfs_output;

@@ -18,11 +18,12 @@ struct space zfs_space(const char *place)
 }
 
 /* The listing opens each zvol, which takes long in a large or busy pool. That pool still works, so
- * only the presence of its volumes is unknown then. */
+ * only the presence of its volumes is unknown then. A zvol without a tag is not a volume. */
 static void print_volumes(const char *place)
 {
-	if (!zfs_try(WORDS("timeout", "--foreground", LISTING_LIMIT, ZFS, "list", "-H", "-d", "1",
-	                   "-t", "volume", "-o", "name", DATASET(place))))
+	if (!zfs_try(WORDS("timeout", "--foreground", LISTING_LIMIT, ZFS, "get", "-H", "-d", "1",
+	                   "-t", "volume", "-s", OWN_VALUES, "-o", "name", TAG_PROPERTY,
+	                   DATASET(place))))
 		return;
 	char *text = zfs_output;
 	for (const char *name; (name = strsep(&text, "\n")) != NULL;) {

@@ -16,13 +16,10 @@
 #include "proto/text/shell.h"
 #include "proto/text/value.h"
 
-#define TAG_PROPERTY "essaim:tag"
 #define WORD_SIZE (DISK_KEPT_PATH_SIZE + VOLUME_TAG_MAX + 2)
 #define ROUNDING ((uint64_t)128 << 10) /* the largest block size of an adopted zvol */
 #define LINK_S 30
 
-/* An inherited value does not count. One that came with `zfs receive` does. */
-#define OWN_VALUES "local,received"
 #define TAG_QUERY(name) WORDS(ZFS, "get", "-H", "-s", OWN_VALUES, "-o", "value", TAG_PROPERTY, name)
 
 /* ---- reading ---- */
@@ -89,7 +86,8 @@ static void require_adoptable(const char *source)
 	char *text = zfs_run(WORDS(ZFS, "list", "-H", "-o", "encryptionroot", DATASET(source)));
 	if (strcmp(zfs_field(&text), DATASET(source)) == 0)
 		fail("'%s' has an encryption key of its own, which a revert would move to another "
-		     "name: use its dataset's key (zfs change-key -i), or leave out --in-place",
+		     "name: leave out --in-place, or if its dataset is encrypted, use that key "
+		     "(zfs change-key -i)",
 		     source);
 }
 
@@ -127,21 +125,53 @@ static void require_unused(const char *source)
 	require_no_user(source);
 }
 
-/* Lines "NAME\tCLONES", the oldest first. The caller frees them. */
+/* Lines "NAME\tHOLDS\tCLONES", the oldest first. The caller frees them. */
 static char *snapshots_of(const char *source)
 {
-	return copy_of(zfs_run(WORDS(ZFS, "list", "-H", "-d", "1", "-t", "snapshot", "-s",
-	                             "createtxg", "-o", "name,clones", DATASET(source))));
+	return copy_of(zfs_run(WORDS(ZFS, "list", "-Hp", "-d", "1", "-t", "snapshot", "-s",
+	                             "createtxg", "-o", "name,userrefs,clones", DATASET(source))));
 }
 
-static bool has_other_snapshots(const char *source)
+/* An unfinished clone may lack its tag, but its name then begins with that of its snapshot. */
+static void require_own_clone(const char *source, const char *snapshot, const char *clone)
 {
-	bool found = false;
+	if (strstr(clone, strchr(snapshot, '@') + 1) == NULL &&
+	    zfs_run(TAG_QUERY(clone))[0] == '\0')
+		fail_with(
+		    CAUSE_EXIT(CAUSE_IN_USE),
+		    "'%s' has a clone that essaim did not make: destroy %s first, or replace it "
+		    "with a copy",
+		    source, clone);
+}
+
+/* `lines` come from snapshots_of. Returns a clone of the newest snapshot that has one, or NULL. */
+static const char *check_snapshots(const char *source, char *lines)
+{
+	const char *heir = NULL;
+	while (lines != NULL && *lines != '\0') {
+		const char *name = zfs_field(&lines);
+		if (!is_ours(name))
+			fail_with(CAUSE_EXIT(CAUSE_IN_USE), OTHER_SNAPSHOTS, source,
+			          "zfs list -t snapshot");
+		if (zfs_number(&lines) != 0)
+			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+			          "'%s' has a snapshot with a hold, which zfs release removes: zfs "
+			          "holds %s",
+			          source, SHELL_WORD(name));
+		for (char *clones = zfs_field(&lines);
+		     clones != NULL && strchr(clones, '/') != NULL;) {
+			heir = strsep(&clones, ",");
+			require_own_clone(source, name, heir);
+		}
+	}
+	return heir;
+}
+
+static void require_own_snapshots(const char *source)
+{
 	char *lines = snapshots_of(source);
-	for (char *text = lines; text != NULL && *text != '\0'; zfs_field(&text))
-		found |= !is_ours(zfs_field(&text));
+	check_snapshots(source, lines);
 	free(lines);
-	return found;
 }
 
 /* ---- changing ---- */
@@ -221,6 +251,7 @@ static const char *snapshot_name(const char *source, const char *tag, char out[W
 static void take_snapshot(const char *source, const char *tag)
 {
 	char name[WORD_SIZE];
+	await(source);
 	int fd = open(source, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 || fsync(fd) != 0)
 		fail_errno("flush", source);
@@ -288,16 +319,11 @@ void zvol_drop_snapshots(const char *place, const char *tag)
 /* The clone of its newest snapshot takes over all of them. Then nothing depends on the volume. */
 static void remove_volume(const char *source)
 {
-	char *lines = snapshots_of(source), *heir = NULL;
-	for (char *text = lines; text != NULL && *text != '\0';) {
-		const char *name = zfs_field(&text);
-		char *clones = zfs_field(&text);
-		if (!is_ours(name))
-			fail("'%s' has a snapshot that essaim did not take: %s", source, name);
-		zfs_run(WORDS(ZFS, "destroy", "-d", name));
-		if (clones[0] != '\0' && strcmp(clones, "-") != 0)
-			heir = strsep(&clones, ",");
-	}
+	char *lines = snapshots_of(source), *names = copy_of(lines);
+	const char *heir = check_snapshots(source, lines);
+	for (char *text = names; text != NULL && *text != '\0'; strsep(&text, "\n"))
+		zfs_run(WORDS(ZFS, "destroy", "-d", zfs_field(&text)));
+	free(names);
 	if (heir != NULL)
 		zfs_run(WORDS(ZFS, "promote", heir));
 	free(lines);
@@ -312,7 +338,7 @@ const struct pool_kind zvol_kind = {
     .require_unused = require_unused,
     .require_adoptable = require_adoptable,
     .require_snapshot_space = require_snapshot_space,
-    .has_other_snapshots = has_other_snapshots,
+    .require_own_snapshots = require_own_snapshots,
     .await = await,
     .create = create,
     .extend = extend,

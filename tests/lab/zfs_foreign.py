@@ -1,0 +1,54 @@
+"""An administrator works with `zfs` and LVM's commands beside essaim."""
+from typing import Any
+
+from case import case
+from pool_hosts import DATASET, ZVOLS
+from site_of import expect, wait_for
+from zfs_real import ZfsSite
+
+NEEDS_WHOLE_IMAGE = True
+
+
+def a_name_proves_nothing(lab: ZfsSite) -> None:
+    for storage, listing, rename, create, remove in (
+            ("tank", "zfs list -H -o name", "zfs rename", "zfs create -s -V 4M", "zfs destroy"),
+            ("wide", "lvs --noheadings -o lv_full_name", "lvrename", "lvcreate -y -L 4M -n", "lvremove -y")):
+        lab.run(f"vm create on-{storage} --memory 16M --image /root/image --disk 4M@{storage}")
+        lab.run(f"vm snapshot on-{storage} first")
+        kept = lab.sh("b", f"{listing} 2>/dev/null | grep {storage}.kept").strip()
+        lab.sh("b", f"{rename} {kept} {kept}-aside && {create} {kept}")
+        lab.run(f"vm remove-snapshot on-{storage} first", says="lacks the tag", status=1)
+        lab.sh("b", f"udevadm settle && {remove} {kept} && {rename} {kept}-aside {kept}")
+        lab.run(f"vm remove-snapshot on-{storage} first")
+        expect(kept not in lab.sh("b", listing), f"essaim's own {kept} is deleted")
+
+
+def a_replaced_zvol_is_missing(lab: ZfsSite) -> None:
+    def presence() -> str:
+        return next(one["there"] for one in lab.essaim("volume list", "b")["recorded"] if one["name"] == "data")
+
+    lab.run("volume create tank/data 4M")
+    lab.sh("b", f"zfs create -s -V 4M tank/new; zfs rename {DATASET}/data tank/old; zfs rename tank/new {DATASET}/data")
+    wait_for(lambda: presence() == "not seen", "a zvol without a tag is not the volume", 180, 3)
+    lab.sh("b", f"zfs rename {DATASET}/data tank/new; zfs rename tank/old {DATASET}/data")
+    wait_for(lambda: presence() == "yes", "the volume is back", 180, 3)
+
+
+def other_users_are_named(lab: ZfsSite) -> None:
+    lab.run("volume snapshot tank/data copy")
+    origin = lab.sh("b", f"zfs list -H -o origin {DATASET}/copy")
+    for begin, reason, end in ((f"zfs clone {origin} tank/mine", "destroy tank/mine", "zfs destroy tank/mine"),
+                               (f"zfs hold keep {origin}", f"zfs holds {origin}", f"zfs release keep {origin}")):
+        lab.sh("b", begin)
+        lab.run("volume remove tank/data", says=reason, status=1)
+        lab.sh("b", f"udevadm settle; {end}")
+    lab.run("volume remove tank/data")
+    lab.run(f"volume remove tank/copy 3<{ZVOLS}/copy", says="fuser", status=1)
+    lab.run("volume remove tank/copy")
+
+
+@case("zfs beside an administrator: other zvols, clones and holds are neither deleted nor taken for volumes", lasts=500)
+def foreign(new_site: Any) -> None:
+    lab = ZfsSite(new_site)
+    for part in (a_name_proves_nothing, a_replaced_zvol_is_missing, other_users_are_named):
+        part(lab)
