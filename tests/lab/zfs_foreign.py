@@ -1,5 +1,6 @@
 """An administrator works with `zfs` and LVM's commands beside essaim."""
-from typing import Any
+import contextlib
+from typing import Any, Iterator
 
 from case import case
 from pool_hosts import DATASET, ZVOLS
@@ -7,20 +8,35 @@ from site_of import expect, wait_for
 from zfs_real import ZfsSite
 
 NEEDS_WHOLE_IMAGE = True
+COMMANDS = {"tank": ("zfs list -H -o name", "zfs rename", "zfs create -s -V 4M", "zfs destroy"),
+            "wide": ("lvs --noheadings -o lv_full_name", "lvrename", "lvcreate -y -L 4M -n", "lvremove -y")}
+
+
+@contextlib.contextmanager
+def kept_disk_replaced(lab: ZfsSite, storage: str) -> Iterator[None]:
+    """Another volume has its name. The end fails if that is gone."""
+    listing, rename, create, remove = COMMANDS[storage]
+    kept, = lab.sh("b", f"{listing} 2>/dev/null | grep {storage}.kept").split()
+    lab.sh("b", f"{rename} {kept} {kept}-aside && {create} {kept}")
+    yield
+    lab.sh("b", f"udevadm settle && {remove} {kept} && {rename} {kept}-aside {kept}")
 
 
 def a_name_proves_nothing(lab: ZfsSite) -> None:
-    for storage, listing, rename, create, remove in (
-            ("tank", "zfs list -H -o name", "zfs rename", "zfs create -s -V 4M", "zfs destroy"),
-            ("wide", "lvs --noheadings -o lv_full_name", "lvrename", "lvcreate -y -L 4M -n", "lvremove -y")):
-        lab.run(f"vm create on-{storage} --memory 16M --image /root/image --disk 4M@{storage}")
-        lab.run(f"vm snapshot on-{storage} first")
-        kept = lab.sh("b", f"{listing} 2>/dev/null | grep {storage}.kept").strip()
-        lab.sh("b", f"{rename} {kept} {kept}-aside && {create} {kept}")
-        lab.run(f"vm remove-snapshot on-{storage} first", says="lacks the tag", status=1)
-        lab.sh("b", f"udevadm settle && {remove} {kept} && {rename} {kept}-aside {kept}")
-        lab.run(f"vm remove-snapshot on-{storage} first")
-        expect(kept not in lab.sh("b", listing), f"essaim's own {kept} is deleted")
+    for storage, (listing, *_) in COMMANDS.items():
+        guest = f"on-{storage}"
+        lab.run(f"vm create {guest} --memory 16M --image /root/image --disk 4M@{storage}")
+        lab.run(f"vm snapshot {guest} first")
+        with kept_disk_replaced(lab, storage):
+            lab.run(f"vm remove-snapshot {guest} first", says="lacks the tag", status=1)
+        number = lab.essaim(f"vm revert {guest} --to first --confirm {guest} --detach", "b")["operation"]
+        lab.run(f"op wait {number}")
+        lab.run(f"vm remove-snapshot {guest} first")
+        with kept_disk_replaced(lab, storage):
+            for words in (f"vm revert {guest} --to {number} --confirm {guest}", f"volume confirm {number}"):
+                lab.run(words, says="lacks the tag", status=1)
+        lab.run(f"volume confirm {number}")
+        expect(".kept" not in lab.sh("b", listing), f"essaim's own kept disks on {storage} are deleted")
 
 
 def a_replaced_zvol_is_missing(lab: ZfsSite) -> None:

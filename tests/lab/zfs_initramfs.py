@@ -33,7 +33,8 @@ def initramfs(new_site: Any) -> None:
     host.put("/etc/initramfs-tools/scripts/local-premount/pool", IMPORT_POOL)
     host.sh(INSTALL_TOOLS, 300, initramfs_archive())
     cluster_of_one(host)
-    image = base64.b64decode(host.sh("base64 /boot/initrd.img-$(uname -r)", 300))
+    parts = host.sh("split -b 8M /boot/initrd.img-$(uname -r) /root/part-; find /root -name 'part-*' | sort").split()
+    image = b"".join(base64.b64decode(host.sh(f"base64 {part}", 300)) for part in parts)
     expect(image, "the package's installation has rebuilt the initramfs")
 
     host.sh(f"{GUEST_LVM}\n{HOST_LVM}", 120)

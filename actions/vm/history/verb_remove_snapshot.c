@@ -126,13 +126,13 @@ static BUILD(delete_part)
 	return find_own_part(context) != PARTS && disks_call(&record, "delete", out);
 }
 
-/* The helper looks for users before it deletes anything. After another failure, a disk may be gone.
- */
+/* The helper checks users and tags before it deletes anything. After another failure, a disk may be
+ * gone. */
 static JUDGE(part_deleted)
 {
 	enum part part = find_own_part(context);
 	enum step_verdict verdict = disks_done(context, result, why);
-	if (verdict == STEP_OK || why->cause != CAUSE_IN_USE)
+	if (verdict == STEP_OK || (why->cause != CAUSE_IN_USE && why->cause != CAUSE_EXISTS))
 		step_commit(context);
 	if (verdict == STEP_OK && part != PARTS)
 		memo_set(context->memo, part_keys[part], "gone");

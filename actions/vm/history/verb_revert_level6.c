@@ -231,8 +231,10 @@ static void reverse_list(const struct engine_view *view, const struct vm_place *
 		if (!kept.reverts)
 			disk_tag(&kept, i, reverse.disks[i].from.tag);
 		struct disk_end *newer = &reverse.disks[i].from;
-		if (kept_under_own_name(&reverse, i) &&
-		    volume_find(view, newer->storage, newer->volume, 0, &volume, NULL))
+		node_id node =
+		    newer->shared || kept_under_own_name(&reverse, i) ? 0 : reverse.source;
+		if (newer->volume[0] != '\0' &&
+		    volume_find(view, newer->storage, newer->volume, node, &volume, NULL))
 			memcpy(newer->tag, volume.tag, sizeof newer->tag);
 	}
 }

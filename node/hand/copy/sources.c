@@ -183,8 +183,21 @@ void sources_restore(const struct disk_list *list)
 	firmware_delete(list);
 }
 
+/* Not for a disk that never was a volume: its tag exists only in the ledger. */
+static void require_recorded(const struct disk_end *end, const char *path)
+{
+	const struct volume_driver *driver = driver_of(end);
+	if (driver->lacks_tag != NULL && end->tag[0] != '\0' && driver->lacks_tag(path, end->tag))
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS),
+		          NOT_RECORDED ": rename it, or delete it yourself", path, end->tag);
+}
+
 void sources_recover(const struct disk_list *list)
 {
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		if (disk->to.volume[0] != '\0')
+			require_recorded(&disk->to, disk->from.path);
+	}
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (strcmp(disk->from.path, disk->to.path) != 0 &&
 		    (exists(&disk->from) || !exists(&disk->to)))
@@ -263,22 +276,19 @@ static void print_absent(const struct disk_list *list, const bool found[DISKS_MA
 	}
 }
 
-/* The tag of a disk that never was a volume exists only in the ledger. */
-static const char *tag_on_disk(const struct disk_list *list, uint32_t index)
-{
-	const struct disk_end *end = kept_end(list, index);
-	return is_snapshot(list) || end->volume[0] != '\0' ? end->tag : "";
-}
-
 /* All are checked first, so that a refusal leaves the state whole. */
 void sources_delete(const struct disk_list *list)
 {
 	char kept[DISKS_MAX][DISK_KEPT_PATH_SIZE];
 	bool found[DISKS_MAX] = {0};
-	for (uint32_t i = 0; i < list->count; i++)
-		found[i] =
-		    disk_kept_path(list, i, kept[i]) &&
-		    driver_of(kept_end(list, i))->require_deletable(kept[i], tag_on_disk(list, i));
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct disk_end *end = kept_end(list, i);
+		if (!disk_kept_path(list, i, kept[i]))
+			continue;
+		if (is_snapshot(list) || end->volume[0] != '\0')
+			require_recorded(end, kept[i]);
+		found[i] = driver_of(end)->require_deletable(kept[i]);
+	}
 	for (uint32_t i = 0; i < list->count; i++) {
 		if (found[i])
 			driver_of(kept_end(list, i))->remove(kept[i]);

@@ -45,11 +45,6 @@ static bool exists(const char *path)
 	return source_is_ceph(path) ? pooled_driver.exists(path) : path_exists(path);
 }
 
-static bool require_deletable(const char *path, const char *tag)
-{
-	return exists(path);
-}
-
 static void refuse_rename(const char *path, const char *new_path)
 {
 	fail("cannot rename '%s', because it is a device", path);
@@ -74,6 +69,6 @@ const struct volume_driver device_driver = {
     .deactivate = skip_deactivation,
     .exists = exists,
     .rename = refuse_rename,
-    .require_deletable = require_deletable,
+    .require_deletable = exists,
     .remove = refuse_removal,
 };

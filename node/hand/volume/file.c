@@ -55,7 +55,7 @@ void file_rename(const char *path, const char *new_path)
 	sync_folder_of(path);
 }
 
-static bool require_deletable(const char *path, const char *tag)
+static bool require_deletable(const char *path)
 {
 	if (path_exists(path) && !is_state_folder(path))
 		require_no_user(path);

@@ -180,11 +180,15 @@ static bool exists(const char *path)
 	return logical_look(path, "").exists;
 }
 
-static bool require_deletable(const char *path, const char *tag)
+static bool lacks_tag(const char *path, const char *tag)
 {
 	struct logical_volume volume = logical_look(path, tag);
-	if (volume.exists && tag[0] != '\0' && !volume.tagged)
-		fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED_ADVICE, path, tag);
+	return volume.exists && !volume.tagged;
+}
+
+static bool require_deletable(const char *path)
+{
+	struct logical_volume volume = logical_look(path, "");
 	if (volume.has_snapshots)
 		fail("'%s' has snapshots, which would be deleted with it: lvs lists them", path);
 	if (volume.open)
@@ -341,6 +345,7 @@ const struct volume_driver logical_driver = {
     .activate = logical_activate,
     .deactivate = logical_deactivate,
     .exists = exists,
+    .lacks_tag = lacks_tag,
     .rename = logical_rename,
     .require_deletable = require_deletable,
     .remove = logical_remove,

@@ -63,15 +63,18 @@ static bool exists(const char *source)
 	return pool_kind_of(source)->look(source).exists;
 }
 
-static bool require_deletable(const char *source, const char *tag)
+static bool lacks_tag(const char *source, const char *tag)
 {
 	struct pool_volume volume = pool_kind_of(source)->look(source);
-	if (!volume.exists)
-		return false;
-	if (tag[0] != '\0' && strcmp(volume.tag, tag) != 0)
-		fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED_ADVICE, source, tag);
-	pool_require_deletable(source);
-	return true;
+	return volume.exists && strcmp(volume.tag, tag) != 0;
+}
+
+static bool require_deletable(const char *source)
+{
+	bool found = exists(source);
+	if (found)
+		pool_require_deletable(source);
+	return found;
 }
 
 static void rename_volume(const char *source, const char *new_source)
@@ -258,6 +261,7 @@ const struct volume_driver pooled_driver = {
     .activate = activate,
     .deactivate = skip_deactivation,
     .exists = exists,
+    .lacks_tag = lacks_tag,
     .rename = rename_volume,
     .require_deletable = require_deletable,
     .remove = remove_volume,

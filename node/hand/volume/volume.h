@@ -53,18 +53,18 @@ struct volume_driver {
 	void (*activate)(const struct disk_end *end, bool anew);
 	void (*deactivate)(const char *path);
 	bool (*exists)(const char *path);
+	/* Whether something without that tag has this path. NULL: the kind has no tags. */
+	bool (*lacks_tag)(const char *path, const char *tag);
 	/* It never replaces anything. */
 	void (*rename)(const char *path, const char *new_path);
-	/* Returns whether it exists. A volume that can have a tag must have this one, unless it is
-	 * "". */
-	bool (*require_deletable)(const char *path, const char *tag);
+	/* Returns whether it exists. */
+	bool (*require_deletable)(const char *path);
 	void (*remove)(const char *path);
 };
 
 extern const struct volume_driver file_driver, logical_driver, device_driver, pooled_driver;
 
 #define NOT_RECORDED "'%s' is not the recorded volume, since it lacks the tag %s"
-#define NOT_RECORDED_ADVICE NOT_RECORDED ": give it another name"
 #define UNLIMITED_SPACE ((struct space){UINT64_MAX, 0})
 
 static inline const struct volume_driver *driver_of(const struct disk_end *end)

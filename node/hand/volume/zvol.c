@@ -132,11 +132,19 @@ static char *snapshots_of(const char *source)
 	                             "createtxg", "-o", "name,userrefs,clones", DATASET(source))));
 }
 
-/* An unfinished clone may lack its tag, but its name then begins with that of its snapshot. */
-static void require_own_clone(const char *source, const char *snapshot, const char *clone)
+/* An unfinished clone may lack its tag, and another operation may have renamed one meanwhile. */
+static void require_own_clone(const char *source, const char *clone)
 {
-	if (strstr(clone, strchr(snapshot, '@') + 1) == NULL &&
-	    zfs_run(TAG_QUERY(clone))[0] == '\0')
+	static const char unfinished[] = "/essaim-";
+	const char *name = strrchr(clone, '/');
+	if (name != NULL && strncmp(name, unfinished, strlen(unfinished)) == 0)
+		return;
+	if (!zfs_try(TAG_QUERY(clone))) {
+		if (!zfs_error_has("does not exist"))
+			fail("zfs get failed: %s", zfs_error);
+		return;
+	}
+	if (zfs_output[0] == '\0')
 		fail_with(
 		    CAUSE_EXIT(CAUSE_IN_USE),
 		    "'%s' has a clone that essaim did not make: destroy %s first, or replace it "
@@ -161,7 +169,7 @@ static const char *check_snapshots(const char *source, char *lines)
 		for (char *clones = zfs_field(&lines);
 		     clones != NULL && strchr(clones, '/') != NULL;) {
 			heir = strsep(&clones, ",");
-			require_own_clone(source, name, heir);
+			require_own_clone(source, heir);
 		}
 	}
 	return heir;
