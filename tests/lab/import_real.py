@@ -71,32 +71,43 @@ def containers(lab: EverydaySite) -> None:
         wait_for(lambda: on_host(lab, f"essaim ct exec {name} busybox cat /note || true") == "kept", name, 200, 2)
 
 
-def pool_counts_unpacked_files(lab: EverydaySite) -> None:
+def start(new_site: Any) -> EverydaySite:
+    lab = EverydaySite(new_site)
+    lab.sh("b", "modprobe loop; ip link add vmbr0 up type bridge; mkdir /srv/old")
+    lab.b.put("/srv/old/storage.cfg", "lvm: local-lvm\n\tvgname vg0\n")
+    return lab
+
+
+def install_lxc(lab: EverydaySite) -> None:
+    lab.b.put("/root/lxc.deb", packages.of_a_host("essaim-lxc")["essaim-lxc"])
+    lab.b.sh("dpkg -i /root/lxc.deb", limit=300)
+
+
+@case("import: machines and containers from a pipe and from LVM, onto LVM, a thin pool and DRBD", lasts=900)
+def block_storage(new_site: Any) -> None:
+    lab = start(new_site)
+    from_a_pipe(lab)
+    from_a_logical_volume(lab)
+    install_lxc(lab)
+    containers(lab)
+
+
+@case("import: a thin pool counts the files of a container while they are unpacked", lasts=300)
+def pool_counts_unpacked_files(new_site: Any) -> None:
     """Otherwise the import cannot stop before the pool is full. Here the kernel would not write them by itself."""
     def used_mib() -> float:
         return float(on_host(lab, "lvs --noheadings -o data_percent vg0/roomy 2>/dev/null")) / 100 * 64
 
+    lab = start(new_site)
+    install_lxc(lab)
     data = random.Random(1).randbytes(24 * MIB)
     configuration = CONTAINER.replace("12M", "40M").encode()
     lab.b.put("/srv/old/big.tgz", busybox(("etc/vzdump/pct.conf", configuration), ("data", data)))
-    on_host(lab, "lvcreate -q -y -L 64M -T vg0/roomy; sysctl vm.dirty_writeback_centisecs=0 vm.dirty_ratio=60 "
-                 "vm.dirty_background_ratio=50")
+    on_host(lab, "lvcreate -q -y -L 64M -T vg0/roomy; cd /proc/sys/vm; echo 0 >dirty_writeback_centisecs; "
+                 "echo 60 >dirty_ratio; echo 50 >dirty_background_ratio")
     on_host(lab, "essaim storage add roomy --type lvm-thin --vg vg0 --pool roomy --nodes b")
     on_host(lab, "({ head -c -1M big.tgz; until [ -e rest ]; do sleep 1; done; tail -c 1M big.tgz; } | "
                  "essaim vm import - --name big --storage roomy; echo $? >status) </dev/null >said 2>&1 &")
     wait_for(lambda: used_mib() > 14, "the pool counts them while the archive's end is outstanding", 400, 5)
     said = on_host(lab, "touch rest; until [ -s status ]; do sleep 1; done; cat status said")
     expect(said.startswith("0"), f"the import completes: {said}")
-
-
-@case("import: machines and containers from a pipe and from LVM, onto LVM, a thin pool and DRBD", lasts=900)
-def block_storage(new_site: Any) -> None:
-    lab = EverydaySite(new_site)
-    lab.sh("b", "modprobe loop; ip link add vmbr0 up type bridge; mkdir /srv/old")
-    lab.b.put("/srv/old/storage.cfg", "lvm: local-lvm\n\tvgname vg0\n")
-    from_a_pipe(lab)
-    from_a_logical_volume(lab)
-    lab.b.put("/root/lxc.deb", packages.of_a_host("essaim-lxc")["essaim-lxc"])
-    lab.b.sh("dpkg -i /root/lxc.deb", limit=300)
-    containers(lab)
-    pool_counts_unpacked_files(lab)
