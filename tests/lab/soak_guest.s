@@ -44,7 +44,7 @@ append:	inc %bx
 	hlt
 	jmp 1b
 write:	mov $9, %cx			# timer ticks
-1:	hlt
+1:	call sleep
 	loop 1b
 	movzwl %bx, %eax		# The table has 128 entries in the second sector of each block.
 	shr $7, %eax
@@ -130,11 +130,20 @@ await:	mov $0x1f7, %dx
 1:	in %dx, %al
 	test $0x80, %al
 	jz 2f
-	hlt
+	call sleep
 	jmp 1b
 2:	mov $0x1f0, %dx
 	mov $256, %cx
 	test $0x21, %al
+	ret
+
+# Waits for an interrupt. Without KVM, a live migration by QEMU 7.2 misses the writes to a page that
+# stays in the TLB. An operating system flushes it often, and this guest would never do so.
+sleep:	invlpg 0			# the BIOS's data
+	invlpg 0x6000			# the stack
+	invlpg sector
+	invlpg BUFFER
+	hlt
 	ret
 
 # Sends the upper eight bits of the 15 in %ax, and then the lower seven.
