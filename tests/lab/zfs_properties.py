@@ -11,8 +11,8 @@ NEEDS_WHOLE_IMAGE = True
 ENCRYPTED = "-o encryption=on -o keyformat=raw -o keylocation=file:///root/key"
 
 
-def adopt(lab: ZfsSite, name: str, options: str = "", **expected: Any) -> None:
-    lab.run(f"vm import {lab.configuration(name)} --name {name} --in-place --confirm {name} {options}", **expected)
+def adopt(lab: ZfsSite, name: str, **expected: Any) -> None:
+    lab.run(f"vm import {lab.configuration(name)} --name {name} --in-place --confirm {name}", **expected)
 
 
 def udev_learns_of_an_adoption(lab: ZfsSite) -> None:
@@ -53,8 +53,7 @@ def a_revert_keeps_properties(lab: ZfsSite) -> None:
 def keys_belong_to_datasets(lab: ZfsSite) -> None:
     lab.sh("b", f"head -c 32 /dev/urandom >/root/key; zfs create {ENCRYPTED} tank/safe")
     lab.create_zvol("keyed", f"-V 4M {ENCRYPTED}", "/root/key")
-    for options in ("--dry-run", ""):
-        adopt(lab, "keyed", options, says="zfs change-key -i", status=1)
+    adopt(lab, "keyed", says="zfs change-key -i", status=1)
     lab.run("storage add safe --type zfs --pool tank/safe --nodes b")
     for script, reason in (("zfs unload-key tank/safe", "zfs load-key"),
                            ("zfs load-key -a; zfs set readonly=on tank/safe", "not writable")):

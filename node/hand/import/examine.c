@@ -16,7 +16,6 @@
 #include "node/hand/import/import.h"
 #include "node/hand/import/vlans.h"
 #include "node/hand/lxc/definition.h"
-#include "node/hand/volume/pool.h"
 #include "node/random_bytes.h"
 #include "proto/records/vm.h"
 #include "proto/text/shell.h"
@@ -141,8 +140,6 @@ static void leave_in_place(const struct source *source)
 			fail("%s is neither raw nor qcow2, and must be converted: leave out "
 			     "--in-place",
 			     json_text(disk, "device"));
-		if (source_is_zvol(json_text(disk, "path")))
-			zvol_kind.require_adoptable(json_text(disk, "path"));
 		put_flag(disk, "in_place", true);
 	}
 }
