@@ -2,8 +2,10 @@
 
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_steps.h"
+#include "actions/vm/definition/vm_options.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/migration_live.h"
+#include "actions/vm/migration/migration_plan.h"
 #include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 
@@ -84,6 +86,16 @@ bool migration_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
 	return drbd_disks_reserve(context, out, why);
 }
 
+/* It comes first, because the rest may end with a command. */
+static void warn_if_emulated(CONTEXT, const struct vm_row *row, struct step_why *why)
+{
+	const struct step_why rest = *why;
+	if (!migration_has(context->memo, MIGRATION_LIVE) || !vm_is_emulated(row->definition))
+		return;
+	say(why->text, sizeof why->text, MIGRATION_EMULATED_TEXT);
+	say_more(why->text, sizeof why->text, rest.text);
+}
+
 bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                     struct step_why *why)
 {
@@ -98,6 +110,8 @@ bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *ou
 		return false;
 	if (!moved)
 		memo_get(context->memo, DISKS_SHORTAGE, why->text, sizeof why->text);
+	if (moved && disks.count == 0)
+		warn_if_emulated(context, row, why);
 	if (!moved || disks.count == 0)
 		return true;
 	if (!disks_rows(context, out, why))
@@ -108,6 +122,7 @@ bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *ou
 	size_t size = migration_definition(context, row, definition, sizeof definition);
 	row->definition = (struct bytes){(const uint8_t *)definition, size};
 	migration_say_kept(context, why);
+	warn_if_emulated(context, row, why);
 	/* Without a result the definition was edited meanwhile, and the target records its own. */
 	return size == 0 || vm_change(out, row, false, version);
 }

@@ -16,6 +16,7 @@
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/vm_options.h"
 #include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
@@ -458,5 +459,7 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	vm_object_to_migration(context, &p.place, &p.vm, why);
 	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
 	object_to_snapshots(&p, out);
+	if (p.disks.live && vm_is_emulated(row->definition))
+		say_more(out->told, sizeof out->told, MIGRATION_EMULATED_TEXT);
 	return why->text[0] == '\0' ? 0 : -EBUSY;
 }

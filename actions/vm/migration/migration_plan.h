@@ -6,6 +6,9 @@
 
 #include "actions/vm/migration/migration.h"
 
+#define MIGRATION_EMULATED_TEXT                                                                    \
+	"warning: without KVM, QEMU 7.2 can lose changes to a guest's memory in a live migration"
+
 bool migration_is_of_container(const struct plan_context *context);
 /* Is it a running container, and --offline was not given? */
 bool migration_restarts_container(const struct plan_context *context);

@@ -40,7 +40,9 @@ def local_disks(clusters):
     s.c.essaim(3, "op", "cancel", number)
     rolled_back(s, number, "cancelled")
     expect("live to n2; copy" in s.migrate(2, "--dry-run")["text"], "the dry run names the method and the disk")
-    s.migrate(2)
+    for options, warns in ((["--offline", "--dry-run"], False), (["--dry-run"], True), ([], True)):
+        said = str(s.migrate(2, *options))
+        expect(("without KVM" in said) == warns, f"only a live migration warns of QEMU's emulation: {said}")
     s.runs_on(2)
     expect(len(s.files(1)) == 1 and "web.raw" not in s.files(1), f"the old disk is kept aside: {s.files(1)}")
     s.migrate(1, "--offline")
