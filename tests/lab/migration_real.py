@@ -42,7 +42,7 @@ def is_ready(site):
     return set(storages) == {"fine"} and [node["libvirt"] for node in essaim(site, "vm list")["nodes"]] == ["seen"] * 2
 
 
-def guest_on_a_file(new_site, *storages):
+def guest_on_a_file(new_site, *storages, data_mib=1):
     """`storages`: the options of `storage add` for b's volume group, each after the command that prepares it."""
     site = new_site(count=2, whole="ab", shared_disk=True)
     a, b = site["a"], site["b"]
@@ -58,7 +58,8 @@ def guest_on_a_file(new_site, *storages):
     essaim(site, "storage add vms --type dir --path /srv/vms")
     a.put(FILE, counter.image()[:512])
     a.put("/root/web.xml", counter.DOMAIN.format(name="web", path=FILE, more=""))
-    checksum = a.sh(f"truncate -s 7M {FILE}; head -c 1M /dev/urandom >>{FILE}; tail -c +1025 {FILE} | md5sum")
+    checksum = a.sh(f"truncate -s 7M {FILE}; head -c {data_mib}M /dev/urandom >>{FILE}; "
+                    f"tail -c +1025 {FILE} | md5sum")
     wait_for(lambda: is_ready(site), "both hosts report their storages and libvirt", 300, 3)
     essaim(site, "vm define /root/web.xml --node a")
     essaim(site, "vm start web")
@@ -92,3 +93,18 @@ def thin_pools(new_site):
     used = int(site["a"].sh(f"du -k {FILE} | cut -f1"))
     expect(used < 3300, f"back in a file, they take {used} KiB")
     migrate("b", VOLUME, "vms=dirty")
+
+
+@case("a live copy stops before a thin pool is full, although its data is still in the page cache", lasts=400)
+def crowded_pool(new_site):
+    pool = ("lvcreate -q -y -L 40M -Zy -T data/pool -V 16M -n other", "pool --type lvm-thin --pool pool")
+    site, _ = guest_on_a_file(new_site, pool, data_mib=33)
+    b = site["b"]
+    b.sh("cd /proc/sys/vm; echo 0 >dirty_writeback_centisecs; echo 60 >dirty_ratio; echo 50 >dirty_background_ratio")
+    number = essaim(site, "vm migrate web --to b --storage vms=pool --limit-rate 1M --detach")["operation"]
+    wait_for(lambda: emulators(b), "the copy begins", 300, 1)
+    b.sh("dd if=/dev/urandom of=/dev/data/other bs=1M count=16 oflag=direct", limit=120)
+    code, said = site["a"].try_(f"essaim op wait {number}", 600)
+    expect(code != 0 and "the copy was stopped" in " ".join(said.split()), f"the migration gives way: {said}")
+    expect("out-of-data-space" not in b.sh("dmesg"), "the pool was never full")
+    runs_on(site, "a", FILE)

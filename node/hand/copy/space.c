@@ -2,6 +2,7 @@
  * space.c: stops a copy before it takes the last space of a folder or thin pool. Other guests with
  * thin disks there would be paused.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -33,6 +34,22 @@ static uint64_t next_step(const struct disk_end *end, struct step_why *why)
 	                              : smaller(half + POOL_STEP_MIN, POOL_STEP_MAX);
 }
 
+/* Unlike a file system, a pool does not count what is still in the page cache. In a live copy, QEMU
+ * has put it there. */
+static void flush_target(const struct disk_end *end, int fd)
+{
+	if (fd >= 0 && fdatasync(fd) < 0)
+		fail_errno("write", "the new disk");
+	if (fd >= 0 || (end->pool[0] == '\0' && !source_is_zvol(end->path)))
+		return;
+	int device = open(end->path, O_RDONLY | O_CLOEXEC);
+	if (device < 0) /* An import has not published it yet, and flushes by itself. */
+		return;
+	if (fdatasync(device) < 0)
+		fail_errno("write", "the new disk");
+	close(device);
+}
+
 void space_take(struct space_guard *guard, int fd, uint64_t size_bytes)
 {
 	struct step_why why;
@@ -43,9 +60,8 @@ void space_take(struct space_guard *guard, int fd, uint64_t size_bytes)
 	guard->allowed_bytes = UINT64_MAX;
 	for (uint32_t i = 0; i < guard->count; i++) {
 		const struct disk_end *end = &guard->disks[i].to;
-		/* Unlike a file system, a pool does not count what is still in the page cache. */
-		if (fd >= 0 && end->kind != DISK_FILE && fdatasync(fd) < 0)
-			fail_errno("write", "the new disk");
+		if (end->kind != DISK_FILE)
+			flush_target(end, fd);
 		uint64_t step = next_step(end, &why);
 		if (step == 0)
 			fail("%s", why.text);
