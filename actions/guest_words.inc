@@ -120,9 +120,8 @@ WORD("users", LINE, 2, VM(EVEN_IF_AWAY, survey_users(libvirt, words)), ALL(searc
 WORD("other-users", LINE, 3, VM(EVEN_IF_AWAY | MORE, survey_other_users(libvirt, words)), ALL(search_others(argv)))
 WORD("identify", LINE, 1, VM(NO_LIBVIRT, inspect_print_identity(words[0])), ALL(inspect_print_identity(argv[2])))
 WORD("reflinks", LINE, 2, VM(NO_LIBVIRT, inspect_print_reflinks(words[0], words[1])), ALL(inspect_print_reflinks(argv[2], argv[3])))
-WORD("missing-files", LINE, 1, VM(NO_LIBVIRT, inspect_print_missing()), ALL(inspect_print_missing()))
-/* PATH BYTES: the same for one file; prints "yes" or "no". */
-WORD("missing-file", LINE, 2, VM(NO_LIBVIRT, inspect_print_if_missing(words[0], words[1])), ALL(inspect_print_if_missing(argv[2], argv[3])))
+WORD("missing-files", LINE, 1, VM(NO_LIBVIRT, presence_print_missing()), ALL(presence_print_missing()))
+WORD("missing-file", LINE, 2, VM(NO_LIBVIRT, presence_print_if_missing(words[0], words[1])), ALL(presence_print_if_missing(argv[2], argv[3])))
 WORD("grow", STEP, 2, VM(0, virt_grow(libvirt, words[0], words[1])), ALL(search_one(argv, grow_if_user)))
 WORD("vlan", STEP, 1, VM(NO_LIBVIRT, vlan_build(words[0])), ALL(vlan_build(argv[2])))
 WORD("ceph-secrets", STEP, 1, VM(0, ceph_secrets_update(libvirt)), NONE)

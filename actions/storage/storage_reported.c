@@ -5,6 +5,8 @@
 #include "actions/storage/lvm.h"
 #include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_steps.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
 
 const struct lvm_volume *logical_volume_reported(const struct engine_view *view, node_id node,
                                                  const char *group, const char *name)
@@ -48,12 +50,29 @@ static bool reports_all_volumes(const struct engine_view *view, node_id node,
 	return head != NULL && lvm_report_is_complete(head, listed);
 }
 
-bool logical_volume_is_absent(const struct engine_view *view, node_id node, const char *path)
+bool lvm_tags_include(const char *tags, const char *tag)
+{
+	size_t prefix = strcmp(tag, LVM_ANY_OWN_TAG) == 0 ? strlen(tag) - 1 : SIZE_MAX;
+	for (struct bytes item; list_next(&tags, &item);) {
+		if (bytes_are(item, tag) ||
+		    (item.size > prefix && memcmp(item.data, tag, prefix) == 0))
+			return true;
+	}
+	return false;
+}
+
+bool logical_volume_is_absent(const struct engine_view *view, node_id node, const char *path,
+                              const char *tag)
 {
 	struct lvm_name name;
-	return lvm_name_from_path(path, &name) &&
-	       logical_volume_reported(view, node, name.group, name.volume) == NULL &&
-	       lvm_own_group(&(struct step_context){.view = view, .self = node}, name.group) !=
+	if (!lvm_name_from_path(path, &name))
+		return false;
+	const struct lvm_volume *found =
+	    logical_volume_reported(view, node, name.group, name.volume);
+	if (found != NULL) /* A report cuts a long list of tags. */
+		return tag[0] != '\0' && strlen(found->tags) < LVM_TAGS_MAX &&
+		       !lvm_tags_include(found->tags, tag);
+	return lvm_own_group(&(struct step_context){.view = view, .self = node}, name.group) !=
 	           NULL &&
 	       reports_all_volumes(view, node, reported_head(view, node));
 }

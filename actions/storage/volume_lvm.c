@@ -10,6 +10,7 @@
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
 #include "actions/storage/volume_hosts.h"
+#include "actions/storage/storage_reported.h"
 #include "actions/storage/volume_steps.h"
 
 /* ---- this node's own reports ---- */
@@ -130,20 +131,9 @@ static const char *text_of(const json_t *row, const char *key)
 	return text == NULL ? "" : text;
 }
 
-/* Is `tag` one of those in "a,b"? */
-static bool tagged(const char *tags, const char *tag)
-{
-	size_t size = strlen(tag);
-	for (const char *at = tags; (at = strstr(at, tag)) != NULL; at += size) {
-		if ((at == tags || at[-1] == ',') && (at[size] == ',' || at[size] == '\0'))
-			return true;
-	}
-	return false;
-}
-
 static void take_row(const json_t *row, const char *tag, struct seen *out)
 {
-	if (tagged(text_of(row, "lv_tags"), tag)) {
+	if (lvm_tags_include(text_of(row, "lv_tags"), tag)) {
 		out->there = true;
 		out->open = strcmp(text_of(row, "lv_device_open"), "open") == 0;
 		out->snapshot = text_of(row, "origin")[0] != '\0';

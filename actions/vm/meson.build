@@ -23,6 +23,7 @@ actions_sources += files(
   'history/guest_state.c',
   'history/detached_successors.c',
   'history/interruption.c',
+  'history/kept_presence.c',
   'history/kept_stand_in.c',
   'history/kept_successor.c',
   'history/revert_disks.c',

@@ -114,9 +114,9 @@ static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
 			continue;
 		bool ready = disks_folders_ready(&here, &record, is_snapshot(&record), &why) == STEP_OK;
 		for (uint32_t cursor = 0; kept_next_file(view, &record, &cursor, path);) {
-			const struct disk_copy *disk = is_snapshot(&record) && cursor <= record.count ? &record.disks[cursor - 1] : NULL;
-			evbuffer_add_printf(bufferevent_get_output(t->near), "%lld %s%c",
-			                    !ready ? -1 : disk != NULL ? (long long)snapshot_least_length(disk) : 0, path, '\0');
+			char expected[KEPT_EXPECTATION_SIZE];
+			kept_expectation(&record, cursor - 1, expected);
+			evbuffer_add_printf(bufferevent_get_output(t->near), "%s %s%c", ready ? expected : "-1", path, '\0');
 		}
 	}
 	return bufferevent_write(t->near, "", 1) == 0 ? NULL : "out of memory";

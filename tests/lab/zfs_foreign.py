@@ -22,13 +22,27 @@ def kept_disk_replaced(lab: ZfsSite, storage: str) -> Iterator[None]:
     lab.sh("b", f"udevadm settle && {remove} {kept} && {rename} {kept}-aside {kept}")
 
 
-def a_name_proves_nothing(lab: ZfsSite) -> None:
-    for storage, (listing, *_) in COMMANDS.items():
+def is_whole(lab: ZfsSite, guest: str) -> bool:
+    state, = lab.essaim(f"vm history {guest}", "b")["states"]
+    return state["whole"]
+
+
+def take_snapshots(lab: ZfsSite) -> None:
+    """They come first, because LVM's reports count only for a snapshot that is five minutes old."""
+    for storage in COMMANDS:
         guest = f"on-{storage}"
         lab.run(f"vm create {guest} --memory 16M --image /root/image --disk 4M@{storage}")
         lab.run(f"vm snapshot {guest} first")
+
+
+def a_name_proves_nothing(lab: ZfsSite) -> None:
+    for storage, (listing, *_) in COMMANDS.items():
+        guest = f"on-{storage}"
         with kept_disk_replaced(lab, storage):
+            wait_for(lambda: not is_whole(lab, guest), "the history shows the loss", 420, 5)
+            lab.run(f"vm revert {guest} --to first --confirm {guest} --dry-run", says="lacks the tag", status=1)
             lab.run(f"vm remove-snapshot {guest} first", says="lacks the tag", status=1)
+        wait_for(lambda: is_whole(lab, guest), "the snapshot is back", 180, 3)
         number = lab.essaim(f"vm revert {guest} --to first --confirm {guest} --detach", "b")["operation"]
         lab.run(f"op wait {number}")
         lab.run(f"vm remove-snapshot {guest} first")
@@ -66,5 +80,5 @@ def other_users_are_named(lab: ZfsSite) -> None:
 @case("zfs beside an administrator: other zvols, clones and holds are neither deleted nor taken for volumes", lasts=500)
 def foreign(new_site: Any) -> None:
     lab = ZfsSite(new_site)
-    for part in (a_name_proves_nothing, a_replaced_zvol_is_missing, other_users_are_named):
+    for part in (take_snapshots, a_replaced_zvol_is_missing, other_users_are_named, a_name_proves_nothing):
         part(lab)

@@ -109,6 +109,9 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 	volume_name_for_disk(c->context->view, request.storage, given(c, "new"), c->disks.count,
 	                     name);
 	int r = disk_refuse_writers(c->context, c->node.id, &c->source, image.label, c->why);
+	if (r == 0 && kept != NULL)
+		r = kept_require_in_dry_run(c->context, c->node.id, c->snapshot.tag, kept->to.path,
+		                            c->why);
 	if (r == 0)
 		r = disks_add_free(c->context, &c->disks, &request, c->why);
 	if (r < 0)

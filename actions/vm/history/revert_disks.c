@@ -391,6 +391,11 @@ static int check_drive(struct revert *r, struct drive *drive)
 		                  : "");
 		return -EINVAL;
 	}
+	const char *keeper =
+	    drive->location.record[0] != '\0' ? drive->location.record : r->record.tag;
+	if (kept_require_in_dry_run(r->context, r->place.node.id, keeper, drive->location.path,
+	                            r->why) != 0)
+		return -EINVAL;
 	if (is_renamed(drive) && !(is_copied(r, drive) && end->kind == DISK_DEVICE) &&
 	    is_taken(r, drive)) {
 		choose_other_path(r, end);

@@ -45,6 +45,27 @@ static inline bool snapshot_replicates(const struct disk_copy *disk)
 /* Can that host return to it, or clone it? */
 bool snapshot_is_on(const struct engine_view *view, const struct disk_list *record,
                     const struct guest_state *state, node_id host);
+/* Leaves only what the record's peer has. */
+void snapshot_reduce_to_peer(struct disk_list *record);
+/* The copy that it has of the drive with that label, or NULL. */
+const struct disk_copy *snapshot_disk(const struct disk_list *record,
+                                      const struct guest_state *state, const char *label);
+/* Makes that copy the source of `disk`. */
+void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk);
+/* Appends a suffix that no other plan gives to that path. */
+void snapshot_make_unique(const struct plan_context *context, char path[DISK_PATH_SIZE]);
+
+/* Appends to `text` which snapshots only the old host can use. Returns their number. */
+uint32_t snapshots_say_left(const struct engine_view *view, const char *owner, node_id from,
+                            node_id to, char text[OPERATION_TEXT_MAX + 1]);
+/* The same for all snapshots of a guest that is deleted. */
+void snapshots_say_staying(const struct engine_view *view, const char *owner,
+                           char text[OPERATION_TEXT_MAX + 1]);
+
+/* ---- kept_presence.c ---- */
+
+#define KEPT_EXPECTATION_SIZE (VOLUME_TAG_MAX + 24)
+
 /*
  * For use, not for storing: if one DRBD host has lost its copies, the other becomes both `source`
  * and `peer`. Firmware state on a dead or removed host is dropped; returns whether there was some.
@@ -69,28 +90,22 @@ bool snapshot_drop_missing_firmware(const struct plan_context *context, node_id 
 bool snapshot_is_usable(const struct plan_context *context, struct disk_list *record);
 /* A shorter copy was truncated. 0: not known, because a conversion to qcow2 has made it. */
 uint64_t snapshot_least_length(const struct disk_copy *copy);
-/* Leaves only what the record's peer has. */
-void snapshot_reduce_to_peer(struct disk_list *record);
-/* The copy that it has of the drive with that label, or NULL. */
-const struct disk_copy *snapshot_disk(const struct disk_list *record,
-                                      const struct guest_state *state, const char *label);
+
 /* For any kept state: the logical volume at that path is absent from its host's report. */
 bool kept_volume_is_lost(const struct engine_view *view, instant now_wall,
                          const struct disk_list *record, const char *path);
 /* The paths that any kept state has in folders or pools. Start with *cursor = 0. */
 bool kept_next_file(const struct engine_view *view, const struct disk_list *record,
                     uint32_t *cursor, char out[DISK_KEPT_PATH_SIZE]);
-/* Makes that copy the source of `disk`. */
-void snapshot_as_source(const struct disk_copy *kept, struct disk_copy *disk);
-/* Appends a suffix that no other plan gives to that path. */
-void snapshot_make_unique(const struct plan_context *context, char path[DISK_PATH_SIZE]);
-
-/* Appends to `text` which snapshots only the old host can use. Returns their number. */
-uint32_t snapshots_say_left(const struct engine_view *view, const char *owner, node_id from,
-                            node_id to, char text[OPERATION_TEXT_MAX + 1]);
-/* The same for all snapshots of a guest that is deleted. */
-void snapshots_say_staying(const struct engine_view *view, const char *owner,
-                           char text[OPERATION_TEXT_MAX + 1]);
+/* The tag that its volume must have. "": it is a file, or it never was a volume. */
+const char *kept_tag(const struct disk_list *record, uint32_t index);
+/* "BYTES:TAG", for a question to its host (node/hand/virt/presence.h). Firmware follows the disks.
+ */
+void kept_expectation(const struct disk_list *record, uint32_t index,
+                      char out[KEPT_EXPECTATION_SIZE]);
+/* Refuses a lost disk of the record with that tag. In a real run, the steps do. 0 or -errno. */
+int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
+                            const char *path, struct step_why *why);
 
 /* ---- snapshot_plan.c ---- */
 

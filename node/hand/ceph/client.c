@@ -215,6 +215,28 @@ int ceph_image_info(const char *source, json_t **out)
 	return error;
 }
 
+/* `rbd image-meta` would count as a client of the image, and hangs in a full pool. */
+int ceph_image_tag(const char *source, const json_t *info, char *out, size_t size)
+{
+	static const char entry[] = "metadata_" CEPH_TAG_KEY;
+	const char *id = json_string_value(json_object_get(info, "id"));
+	char header[128];
+	struct ceph_image image;
+	int fd = -1;
+	memset(out, 0, size);
+	if (id == NULL || id[0] == '\0' || !ceph_image_parse(source, &image))
+		return 0;
+	say(header, sizeof header, "rbd_header.%s", id);
+	const struct ceph_command command = {
+	    source, CEPH_WORDS("rados", "--pool", image.pool, "getomapval", header, entry, "-")};
+	int error = ceph_run_for_output(&command, &fd);
+	if (error != 0)
+		return error == ENOENT ? 0 : error;
+	ssize_t got = read(fd, out, size - 1);
+	close(fd);
+	return got < 0 ? EXPLAIN(EIO, "cannot read the tag of %s", source) : 0;
+}
+
 int ceph_image_size(const char *source, uint64_t *out)
 {
 	json_t *info = NULL;

@@ -13,6 +13,7 @@
 
 #define CEPH_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define CEPH_OPTIONS_SIZE 64
+#define CEPH_TAG_KEY "essaim.tag"
 
 /* For `qemu-img convert` into a new image. With a cache, it would not report a failed last write.
  */
@@ -56,6 +57,8 @@ int ceph_run_for_output(const struct ceph_command *command, int *out);
 
 /* `out` may be NULL. It gets the report of `rbd info`. */
 int ceph_image_info(const char *source, json_t **out);
+/* `info` is that report. An image without a tag gives "". */
+int ceph_image_tag(const char *source, const json_t *info, char *out, size_t size);
 int ceph_image_size(const char *source, uint64_t *out);
 /*
  * EBUSY: it has a client on some host. This waits until Ceph would have dropped a dead one. With

@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "actions/storage/storage_reported.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/history/snapshot.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "node/hand/copy/secondary.h"
@@ -183,20 +185,24 @@ void sources_restore(const struct disk_list *list)
 	firmware_delete(list);
 }
 
-/* Not for a disk that never was a volume: its tag exists only in the ledger. */
-static void require_recorded(const struct disk_end *end, const char *path)
+static void require_recorded(const struct disk_end *end, const char *path, const char *tag)
 {
 	const struct volume_driver *driver = driver_of(end);
-	if (driver->lacks_tag != NULL && end->tag[0] != '\0' && driver->lacks_tag(path, end->tag))
+	if (driver->lacks_tag != NULL && end->tag[0] != '\0' && tag[0] != '\0' &&
+	    driver->lacks_tag(path, tag))
 		fail_with(CAUSE_EXIT(CAUSE_EXISTS),
-		          NOT_RECORDED ": rename it, or delete it yourself", path, end->tag);
+		          NOT_RECORDED ": if it is another one, rename it", path, end->tag);
 }
 
+/* The tag of a disk that never was a volume exists only in the ledger. */
 void sources_recover(const struct disk_list *list)
 {
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		if (disk->to.volume[0] != '\0')
-			require_recorded(&disk->to, disk->from.path);
+		const struct disk_end *to = &disk->to;
+		if (to->volume[0] != '\0' && strcmp(disk->from.path, to->path) != 0)
+			require_recorded(to, disk->from.path,
+			                 to->kind == DISK_LVM && !list->whole ? LVM_ANY_OWN_TAG
+			                                                      : to->tag);
 	}
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (strcmp(disk->from.path, disk->to.path) != 0 &&
@@ -285,8 +291,7 @@ void sources_delete(const struct disk_list *list)
 		const struct disk_end *end = kept_end(list, i);
 		if (!disk_kept_path(list, i, kept[i]))
 			continue;
-		if (is_snapshot(list) || end->volume[0] != '\0')
-			require_recorded(end, kept[i]);
+		require_recorded(end, kept[i], kept_tag(list, i));
 		found[i] = driver_of(end)->require_deletable(kept[i]);
 	}
 	for (uint32_t i = 0; i < list->count; i++) {

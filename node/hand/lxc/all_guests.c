@@ -9,6 +9,7 @@
 #include "node/hand/devices/host_devices.h"
 #include "node/hand/lxc/lxc.h"
 #include "node/hand/network/vlan_build.h"
+#include "node/hand/virt/presence.h"
 #include "proto/text/text.h"
 
 #define STOP_MS 45000 /* within the hand's deadline; an unmount first writes the cached data */

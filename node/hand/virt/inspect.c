@@ -1,6 +1,5 @@
 #include "node/hand/virt/inspect.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -17,7 +16,6 @@
 
 #include "actions/engine/verb.h"
 #include "actions/storage/disk_list.h"
-#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/ceph/client.h"
 #include "node/hand/virt/host.h"
 #include "proto/records/storage.h"
@@ -200,70 +198,6 @@ int inspect_print_identity(const char *path)
 		printf("%08x %08x", arc4random(), arc4random());
 	else
 		return virt_fail(VIRT_REFUSED, "the device %s has no UUID", path);
-	return VIRT_DONE;
-}
-
-/* A missing or empty folder may be a file system that is not mounted. */
-static bool has_neighbours(const char *path)
-{
-	char folder[PATH_MAX];
-	unsigned entries = 0;
-	DIR *listing = path_beside(path, ".", folder) ? opendir(folder) : NULL;
-	while (listing != NULL && entries <= 2 && readdir(listing) != NULL)
-		entries++;
-	if (listing != NULL)
-		closedir(listing);
-	return entries > 2;
-}
-
-enum presence { IS_PRESENT, IS_MISSING, IS_UNKNOWN };
-
-static enum presence presence_of(const char *path, uint64_t size_bytes)
-{
-	struct inspection found;
-	bool answered = inspect_path(path, false, &found);
-	if (source_is_ceph(path))
-		found.error = ceph_image_info(path, NULL);
-	if (!answered || (found.error != 0 && found.error != ENOENT))
-		return IS_UNKNOWN;
-	if (found.error == 0)
-		return S_ISREG(found.status.st_mode) && (uint64_t)found.status.st_size < size_bytes
-		           ? IS_MISSING
-		           : IS_PRESENT;
-	return source_is_ceph(path) || disk_path_is_below(path, VM_TPM_FOLDER) ||
-	               disk_path_is_below(path, VM_NVRAM_FOLDER) || has_neighbours(path)
-	           ? IS_MISSING
-	           : IS_UNKNOWN;
-}
-
-int inspect_print_if_missing(const char *path, const char *size_bytes)
-{
-	enum presence presence = presence_of(path, strtoull(size_bytes, NULL, 10));
-	if (presence == IS_UNKNOWN)
-		return virt_fail(VIRT_FAILED,
-		                 "the storage of %s does not answer, or is not mounted", path);
-	fputs(presence == IS_MISSING ? "yes" : "no", stdout);
-	return VIRT_DONE;
-}
-
-int inspect_print_missing(void)
-{
-	char *line = NULL, *path;
-	size_t capacity = 0;
-	json_t *missing = json_array(), *unknown = json_array();
-	json_t *answer = json_pack("{s:o, s:o}", "missing", missing, "unknown", unknown);
-	while (getdelim(&line, &capacity, '\0', stdin) > 1) {
-		long long size_bytes = strtoll(line, &path, 10);
-		path += *path == ' ';
-		enum presence presence =
-		    size_bytes < 0 ? IS_UNKNOWN : presence_of(path, (uint64_t)size_bytes);
-		if (presence != IS_PRESENT)
-			json_array_append_new(presence == IS_MISSING ? missing : unknown,
-			                      json_string(path));
-	}
-	json_dumpf(answer, stdout, JSON_COMPACT);
-	json_decref(answer);
-	free(line);
 	return VIRT_DONE;
 }
 

@@ -36,13 +36,6 @@ bool inspections_match(const struct inspection *a, const struct inspection *b);
 int inspect_print_identity(const char *path);
 /* Prints "yes" if a new file in that folder can share the blocks of `path`. */
 int inspect_print_reflinks(const char *path, const char *folder);
-/*
- * Reads "SIZE PATH", each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...]} with
- * those that do not exist, and the files that are smaller. "unknown" has those of which it cannot
- * tell, or whose SIZE is -1 because their storage must not be touched.
- */
-int inspect_print_missing(void);
-int inspect_print_if_missing(const char *path, const char *size_bytes);
 
 /* As disk_use_by, but by the identity of the file or device. */
 enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,

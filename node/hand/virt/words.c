@@ -12,6 +12,7 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
+#include "node/hand/virt/presence.h"
 #include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/power.h"
 #include "node/hand/virt/qemu_process.h"

@@ -12,10 +12,10 @@
 
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/lvm.h"
+#include "actions/storage/storage_reported.h"
 #include "node/hand/common/child.h"
 #include "node/hand/common/lvcreate.h"
 #include "node/hand/volume/volume.h"
-#include "proto/text/value.h"
 
 #define CLOSE_WAIT_S 5 /* about as long as lvremove waits */
 
@@ -44,15 +44,6 @@ static const char *field(const json_t *row, const char *name)
 	return text;
 }
 
-static bool has_tag(const char *tags, const char *tag)
-{
-	for (struct bytes item; list_next(&tags, &item);) {
-		if (item.size == strlen(tag) && memcmp(item.data, tag, item.size) == 0)
-			return true;
-	}
-	return false;
-}
-
 static struct logical_volume look(const char *group, const char *name, const char *tag)
 {
 	struct logical_volume found = {0};
@@ -73,7 +64,7 @@ static struct logical_volume look(const char *group, const char *name, const cha
 		if (strcmp(field(row, "lv_name"), name) != 0)
 			continue;
 		found.exists = true;
-		found.tagged = has_tag(field(row, "lv_tags"), tag);
+		found.tagged = lvm_tags_include(field(row, "lv_tags"), tag);
 		found.open = strlen(attributes) > 5 && attributes[5] == 'o';
 		found.zeroes = strlen(attributes) > 7 && attributes[7] == 'z';
 		found.size_bytes = found.data_bytes = strtoull(field(row, "lv_size"), NULL, 10);

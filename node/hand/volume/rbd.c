@@ -17,7 +17,6 @@
 #include "proto/records/inventory.h"
 #include "proto/text/text.h"
 
-#define TAG_KEY "essaim.tag"
 #define SPEC_SIZE (DISK_KEPT_PATH_SIZE + VOLUME_TAG_MAX + 2)
 #define EXAMINE_EVERY_S 45
 #define DEPTH_MAX 8 /* Each ancestor slows reads down, and the kernel refuses more than 16. */
@@ -185,27 +184,6 @@ void rbd_verify(const char *place)
 
 /* ---- reading ---- */
 
-/* `rbd image-meta` would count as a client of the image, and hangs in a full pool. */
-static void read_tag(const char *source, const char *id, char out[VOLUME_TAG_MAX + 1])
-{
-	static const char entry[] = "metadata_" TAG_KEY;
-	char header[SPEC_SIZE];
-	struct ceph_image image;
-	int fd = -1;
-	say(header, sizeof header, "rbd_header.%s", id);
-	if (id[0] == '\0' || !ceph_image_parse(source, &image))
-		return;
-	const struct ceph_command command = {
-	    source, CEPH_WORDS("rados", "--pool", image.pool, "getomapval", header, entry, "-")};
-	int error = ceph_run_for_output(&command, &fd);
-	if (error == ENOENT)
-		return;
-	rbd_check(error);
-	if (read(fd, out, VOLUME_TAG_MAX) < 0)
-		fail_errno("read the tag of", source);
-	close(fd);
-}
-
 static struct pool_volume look(const char *source)
 {
 	json_t *info = NULL;
@@ -216,7 +194,7 @@ static struct pool_volume look(const char *source)
 	struct pool_volume volume = {.exists = true,
 	                             .size_bytes = number_at(info, "size"),
 	                             .id = text_hash(text_at(info, "id"), 0) >> 1};
-	read_tag(source, text_at(info, "id"), volume.tag);
+	rbd_check(ceph_image_tag(source, info, volume.tag, sizeof volume.tag));
 	json_decref(info);
 	return volume;
 }
@@ -258,8 +236,8 @@ static void require_own_snapshots(const char *source)
 
 static void set_tag(const char *source, const char *tag)
 {
-	change(RBD(source, "image-meta", tag != NULL ? "set" : "remove", CEPH_SPEC(source), TAG_KEY,
-	           tag));
+	change(RBD(source, "image-meta", tag != NULL ? "set" : "remove", CEPH_SPEC(source),
+	           CEPH_TAG_KEY, tag));
 }
 
 static void create(const char *source, uint64_t size_bytes, const char *tag)

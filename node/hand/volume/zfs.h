@@ -13,6 +13,7 @@
 /* An inherited value does not count. One that came with `zfs receive` does. */
 #define OWN_VALUES "local,received"
 #define DATASET(source) ((source) + sizeof ZVOL_PREFIX - 1)
+#define TAG_QUERY(name) WORDS(ZFS, "get", "-H", "-s", OWN_VALUES, "-o", "value", TAG_PROPERTY, name)
 
 /* ---- zfs_command.c ---- */
 

@@ -20,8 +20,6 @@
 #define ROUNDING ((uint64_t)128 << 10) /* the largest block size of an adopted zvol */
 #define LINK_S 30
 
-#define TAG_QUERY(name) WORDS(ZFS, "get", "-H", "-s", OWN_VALUES, "-o", "value", TAG_PROPERTY, name)
-
 /* ---- reading ---- */
 
 static char *copy_of(const char *text)

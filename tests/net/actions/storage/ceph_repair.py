@@ -24,12 +24,29 @@ def interrupt_and_repair(s: CephSite, state: str) -> None:
     expect(after == before, f"the pool has the same images and data as before: {before}, {after}")
 
 
-@case("ceph: interrupted reverts are repaired, and the history shows a removed image as lost", lasts=60)
+def another_image_takes_the_name(s: CephSite, guest: str, *commands: str) -> None:
+    state = s.c.essaim(3, "vm", "history", guest)["states"][0]
+    image = state["disks"][0]["path"].removeprefix("rbd:")
+    s.ceph.run("rbd", "rename", image, f"{POOL}/aside")
+    s.ceph.run("rbd", "create", "--size", "8M", image)
+    expect(state["whole"] and not is_whole(s, guest, state["id"]), "that image is not the kept one")
+    for words in commands:
+        for more in (["--dry-run"], []):
+            s.fails(*words.split(), *more, says="lacks the tag")
+    s.ceph.run("rbd", "rm", image)
+    s.ceph.run("rbd", "rename", f"{POOL}/aside", image)
+
+
+@case("ceph: interrupted reverts are repaired, and the history shows a removed or replaced image as lost", lasts=60)
 def repairs(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     create(s, "web")
     s.do("vm", "snapshot", "web", "good")
     s.scribble("web")
+    another_image_takes_the_name(s, "web", "vm revert web --to good --confirm web", "vm clone web twin --snapshot good")
+    create(s, "moved")
+    s.do("vm", "migrate", "moved", "--storage", "local")
+    another_image_takes_the_name(s, "moved", "vm revert moved --confirm moved")
     install_gates(s)
     interrupt_and_repair(s, "good")
 

@@ -66,6 +66,21 @@ def logical_volumes(clusters: list[Any]) -> None:
               {"tag": "essaim-7", "move": True, "stream": 512, "disks": disks})
 
 
+@case("guards: a kept logical volume needs its tag, or after a revert as in 0.2.0, any tag of essaim")
+def kept_tags(clusters: list[Any]) -> None:
+    helper = shutil.copy(HELPERS / "essaim-copy", private_folder(str(ROOT)))
+    private_devices()
+    put(ROOT / "essaim-lvm", LVM, 0o700)
+    own = {"kind": DISK_LVM, "path": "/dev/vg/a", "storage": "vg", "volume": "a", "tag": "essaim-1"}
+    for word, source, change in (("delete", own, "lvremove vg/a.kept-7"),
+                                 ("recover", own | {"path": "/dev/vg/a.kept-7"}, "lvrename a")):
+        for tags, whole, accepted in (("essaim-1", True, True), ("essaim-3", True, False),
+                                      ("other,essaim-3", False, True), ("other", False, False)):
+            check(json.dumps({"report": [{"lv": [volume("a.kept-7", tags)]}]}), [helper, word],
+                  "" if accepted else "lacks the tag", [change] if accepted else [],
+                  {"tag": "essaim-7", "reverts": True, "whole": whole, "disks": [{"from": source, "to": own}]})
+
+
 def debugfs(command: str) -> str:
     return f"debugfs -w -R '{command}' {DEVICE}"
 

@@ -154,11 +154,11 @@ def blank_and_lost(clusters: list[Any]) -> None:
     s.run(1, "umount", f"{LOCAL}/local")
     os.truncate(s.file(1, state["disks"][0]["path"]), MIB // 2)
     expect(snapshots(s)["good"]["disks"][0]["contents"] == "lost", "a truncated copy is shown")
-    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="was truncated", dry_run=False)
+    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="was truncated")
     s.file(1, state["disks"][0]["path"]).unlink()
     state = snapshots(s)["good"]
     expect(not state["whole"] and state["disks"][0]["contents"] == "lost", f"a lost disk is shown: {state}")
-    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="is missing", dry_run=False)
+    refused(s, "vm", "revert", "web", "--to", "good", "--confirm", "web", says="is missing")
     expect("was not found" in run(s, "vm", "remove-snapshot", "web", "good"), "the removal names it")
     expect(not list(Path(s.h[1].folder).rglob("*.kept-*-new")), "no staged file of a revert is left")
 
@@ -204,7 +204,7 @@ def damaged_images(clusters: list[Any]) -> None:
     os.truncate(s.file(1, snapshots(s)["good"]["disks"][0]["path"]), MIB // 2)
     expect(not snapshots(s)["good"]["whole"], "the history shows the loss")
     for words in ("vm revert web --to good --confirm web", "vm clone web twin --snapshot good"):
-        refused(s, *words.split(), says="was truncated", dry_run=False)
+        refused(s, *words.split(), says="was truncated")
 
     s.file(1, f"{LOCAL}/local/base.raw").write_bytes(os.urandom(MIB))
     path = f"{LOCAL}/local/top.qcow2"
@@ -216,7 +216,7 @@ def damaged_images(clusters: list[Any]) -> None:
     copy = s.file(1, state["disks"][0]["path"])
     os.truncate(copy, copy.stat().st_size - 512)
     expect(state["whole"] and not snapshots(s, "top")["flat"]["whole"], "so it does for a flattened overlay")
-    refused(s, "vm", "revert", "top", "--to", "flat", "--confirm", "top", says="was truncated", dry_run=False)
+    refused(s, "vm", "revert", "top", "--to", "flat", "--confirm", "top", says="was truncated")
 
 
 @case("snapshot: a running guest's takes no space, can be cloned, and a job removes only its own", lasts=25)
