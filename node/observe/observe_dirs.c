@@ -22,8 +22,8 @@
 #define EVERY 5        /* s */
 #define LOCAL_SLOTS 4  /* questions at a time, or file systems that hang */
 #define SLOTS (2 * LOCAL_SLOTS)
-#define NETWORK_LIMIT (45 * SECOND) /* Its client gives up sooner. */
-#define NETWORK_EVERY 10 /* s; each look starts a client */
+#define POOL_LIMIT (45 * SECOND) /* Ceph's client gives up sooner. ZFS is slow while its host or pool is busy. */
+#define POOL_EVERY 10 /* s; each look starts several programs */
 #define STARVED_MAX 60 /* s without a slot: then what was seen is old */
 
 struct dirs_entry {
@@ -160,7 +160,7 @@ static void on_done(void *context, const struct hand_result *r)
 	struct dirs_entry *e = entry_of(s->watch, s->storage);
 	if (e == NULL)
 		return; /* it is not declared any more */
-	e->wait = e->on_network ? NETWORK_EVERY : EVERY;
+	e->wait = e->seen.kind == DIR_POOL ? POOL_EVERY : EVERY;
 	take(s->watch, e, r);
 }
 
@@ -191,7 +191,7 @@ static void look(struct dirs_watch *w, struct dirs_entry *e)
 		return;
 	e->starved = 0;
 	memcpy(s->storage, e->seen.storage, sizeof s->storage);
-	if (tool_ask(&s->tool, &e->question, e->on_network ? NETWORK_LIMIT : LIMIT, on_done, s) < 0)
+	if (tool_ask(&s->tool, &e->question, e->seen.kind == DIR_POOL ? POOL_LIMIT : LIMIT, on_done, s) < 0)
 		note(w, e, INVENTORY_UNKNOWN, w->wall);
 }
 

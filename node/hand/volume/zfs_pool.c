@@ -8,7 +8,7 @@
 #include "node/hand/volume/zfs.h"
 #include "proto/records/inventory.h"
 
-#define LISTING_LIMIT "4s" /* The daemon allows 10 s for the whole probe. */
+#define LISTING_LIMIT "4s" /* The daemon repeats the probe every 10 s. */
 
 struct space zfs_space(const char *place)
 {

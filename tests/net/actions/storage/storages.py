@@ -214,9 +214,9 @@ def hanging_folder(clusters):
 # It stands in for zpool and zfs, in a pool whose health is in a file. tests/lab/zfs_real.py has real ones.
 ZPOOL = """#!/bin/sh
 [ -e POOL ] || { echo "cannot open 'tank': no such pool" >&2; exit 1; }
-read free health < POOL
+read free health delay < POOL
 case "$*" in
-"list -Hp -o health,guid tank") printf '%s\\t11744073709551616000\\n' $health;;
+"list -Hp -o health,guid tank") sleep ${delay:-0}; printf '%s\\t11744073709551616000\\n' $health;;
 "list -Hp -o used,available,readonly,keystatus tank/vms") printf '%s\\t%s\\toff\\t-\\n' $((10200547328 - free)) $free;;
 *"-t volume"*) [ ! -e POOL.slow ] || exec sleep 60;;
 *) echo "usage: $*" >&2; exit 2;;
@@ -224,7 +224,7 @@ esac
 """
 
 
-@case("storages: a ZFS pool is what zpool says of it, and one that is not there is found", lasts=60)
+@case("storages: a ZFS pool is what zpool says of it, and one that is not there is found", lasts=90)
 def zfs_pool(clusters):
     c = new(clusters, 3)
     tools, pool = os.path.join(c.folder, "sbin"), os.path.join(c.folder, "pool")
@@ -267,6 +267,12 @@ def zfs_pool(clusters):
     open(pool + ".slow", "w").close()  # Listing its volumes now takes longer than a probe may.
     is_now("5100273664 DEGRADED")  # it works
     become("fine")
+    is_now("1100273664 ONLINE 11")
+
+    def shows_new_space():
+        expect(seen()["n1"] == ("fine", ""), f"a busy pool is not taken for one that hangs: {seen()}")
+        return next(s["free"] for s in sides() if s["node"] == "n1") <= 1100273664
+    wait_for(shows_new_space, "the slow answer is used", SEEN_S + 30, 0.5)
     os.remove(pool)
     become("missing", "there is no ZFS pool or dataset 'tank/vms'")
     c.refused(1, "volume", "create", "tank/web", "1M", "--node", "n1", says=["ZFS"])
