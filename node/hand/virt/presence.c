@@ -2,24 +2,25 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "actions/engine/verb.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/ceph/client.h"
 #include "node/hand/virt/host.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/volume/zfs.h"
 
-#define ZFS_PATIENCE_MS 2000
-#define POOLS_LIMIT_MS 2000 /* for a whole list: the daemon waits for HOST_QUERY_PATIENCE */
+#define PATIENCE_MS 2700 /* The daemon waits for HOST_QUERY_PATIENCE. */
+#define PARALLEL 8
+#define RESULT_BASE 64 /* so that a failure's exit code is no result */
 
 enum presence { IS_UNKNOWN, IS_PRESENT, IS_MISSING, IS_TRUNCATED, IS_ANOTHER };
 
@@ -49,19 +50,6 @@ static enum presence check_image(const char *source, const char *tag)
 	return strcmp(found, tag) == 0 ? IS_PRESENT : IS_ANOTHER;
 }
 
-/* On a suspended pool, `zfs` can hang and not even die. */
-static bool exits_soon(pid_t child)
-{
-	struct pollfd end = {pidfd_open(child, 0), POLLIN, 0};
-	if (end.fd < 0)
-		return false;
-	bool exited = poll(&end, 1, ZFS_PATIENCE_MS) == 1;
-	if (!exited)
-		kill(child, SIGKILL);
-	close(end.fd);
-	return exited;
-}
-
 static enum presence check_zvol(const char *source, const char *tag)
 {
 	char found[VOLUME_TAG_MAX + 2] = "";
@@ -69,8 +57,7 @@ static enum presence check_zvol(const char *source, const char *tag)
 	if (out < 0)
 		return IS_UNKNOWN;
 	pid_t child = child_start(TAG_QUERY(DATASET(source)), CHILD_FILES(-1, out, -1));
-	bool answered = exits_soon(child) && child_wait(child) == 0 &&
-	                pread(out, found, sizeof found - 1, 0) >= 0;
+	bool answered = child_wait(child) == 0 && pread(out, found, sizeof found - 1, 0) >= 0;
 	close(out);
 	if (!answered)
 		return IS_UNKNOWN;
@@ -78,8 +65,7 @@ static enum presence check_zvol(const char *source, const char *tag)
 	return strcmp(found, tag) == 0 ? IS_PRESENT : IS_ANOTHER;
 }
 
-/* `late`: there is no time left to ask a pool. */
-static enum presence presence_of(const char *path, const char *expected, bool late)
+static enum presence presence_of(const char *path, const char *expected)
 {
 	struct inspection found;
 	char *tag;
@@ -88,7 +74,7 @@ static enum presence presence_of(const char *path, const char *expected, bool la
 	if (least_bytes < 0)
 		return IS_UNKNOWN;
 	if (source_is_ceph(path))
-		return late ? IS_UNKNOWN : check_image(path, tag);
+		return check_image(path, tag);
 	if (!inspect_path(path, false, &found) || (found.error != 0 && found.error != ENOENT))
 		return IS_UNKNOWN;
 	if (found.error == ENOENT)
@@ -97,9 +83,35 @@ static enum presence presence_of(const char *path, const char *expected, bool la
 		           ? IS_MISSING
 		           : IS_UNKNOWN;
 	if (source_is_zvol(path) && tag[0] != '\0')
-		return late ? IS_UNKNOWN : check_zvol(path, tag);
+		return check_zvol(path, tag);
 	return S_ISREG(found.status.st_mode) && found.status.st_size < least_bytes ? IS_TRUNCATED
 	                                                                           : IS_PRESENT;
+}
+
+static int64_t now_ms(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* A pool is asked in a process of its own, which ends in time: its programs are slow to start, and
+ * `zfs` can hang on a suspended pool. */
+static pid_t start_check(const char *path, const char *expected, int64_t limit_ms)
+{
+	pid_t child = limit_ms > 0 ? fork() : -1;
+	if (child != 0)
+		return child;
+	const struct itimerval timer = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000}};
+	signal(SIGALRM, SIG_DFL);
+	setitimer(ITIMER_REAL, &timer, NULL);
+	_exit(RESULT_BASE + (int)presence_of(path, expected));
+}
+
+static enum presence await_check(pid_t child)
+{
+	int result = child_wait(child) - RESULT_BASE;
+	return result > IS_UNKNOWN && result <= IS_ANOTHER ? (enum presence)result : IS_UNKNOWN;
 }
 
 int presence_print_if_missing(const char *path, const char *expected)
@@ -110,7 +122,9 @@ int presence_print_if_missing(const char *path, const char *expected)
 	    [IS_TRUNCATED] = "was truncated after the snapshot was taken",
 	    [IS_ANOTHER] = "is not the recorded volume, since it lacks the tag",
 	};
-	enum presence presence = presence_of(path, expected, false);
+	enum presence presence = source_is_zvol(path)
+	                             ? await_check(start_check(path, expected, PATIENCE_MS))
+	                             : presence_of(path, expected);
 	if (presence == IS_UNKNOWN)
 		return virt_fail(VIRT_FAILED,
 		                 "the storage of %s does not answer, or is not mounted", path);
@@ -118,27 +132,46 @@ int presence_print_if_missing(const char *path, const char *expected)
 	return VIRT_DONE;
 }
 
-static int64_t now_ms(void)
+struct batch {
+	size_t count;
+	pid_t children[PARALLEL];
+	char paths[PARALLEL][DISK_KEPT_PATH_SIZE];
+};
+
+static void note(json_t *answer, const char *path, enum presence presence)
 {
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	if (presence != IS_PRESENT)
+		json_array_append_new(
+		    json_object_get(answer, presence == IS_UNKNOWN ? "unknown" : "missing"),
+		    json_string(path));
+}
+
+static void finish_batch(struct batch *batch, json_t *answer)
+{
+	for (size_t i = 0; i < batch->count; i++)
+		note(answer, batch->paths[i], await_check(batch->children[i]));
+	batch->count = 0;
 }
 
 int presence_print_missing(void)
 {
 	char *line = NULL, *path;
 	size_t capacity = 0;
-	int64_t end = now_ms() + POOLS_LIMIT_MS;
-	json_t *missing = json_array(), *unknown = json_array();
-	json_t *answer = json_pack("{s:o, s:o}", "missing", missing, "unknown", unknown);
+	struct batch batch = {0};
+	int64_t end = now_ms() + PATIENCE_MS;
+	json_t *answer = json_pack("{s:[], s:[]}", "missing", "unknown");
 	while (getdelim(&line, &capacity, '\0', stdin) > 1 && (path = strchr(line, ' ')) != NULL) {
 		*path++ = '\0';
-		enum presence presence = presence_of(path, line, now_ms() > end);
-		if (presence != IS_PRESENT)
-			json_array_append_new(presence == IS_UNKNOWN ? unknown : missing,
-			                      json_string(path));
+		if (!source_is_ceph(path) && !source_is_zvol(path)) {
+			note(answer, path, presence_of(path, line));
+			continue;
+		}
+		say(batch.paths[batch.count], DISK_KEPT_PATH_SIZE, "%s", path);
+		batch.children[batch.count++] = start_check(path, line, end - now_ms());
+		if (batch.count == PARALLEL)
+			finish_batch(&batch, answer);
 	}
+	finish_batch(&batch, answer);
 	json_dumpf(answer, stdout, JSON_COMPACT);
 	json_decref(answer);
 	free(line);

@@ -6,7 +6,7 @@ from case import case
 from ceph import POOL
 from ceph_site import CephSite
 from ceph_volumes import create, expect_image
-from cluster import expect
+from cluster import expect, wait_for
 from interrupted_revert import abandon_after, install_gates, is_whole, latest_state, repair
 
 
@@ -24,12 +24,20 @@ def interrupt_and_repair(s: CephSite, state: str) -> None:
     expect(after == before, f"the pool has the same images and data as before: {before}, {after}")
 
 
+def checked_states(s: CephSite, guest: str) -> list[dict[str, Any]]:
+    """On a busy machine, the history may say that it could not check them in time."""
+    def ask() -> list[dict[str, Any]]:
+        states = s.c.essaim(3, "vm", "history", guest)["states"]
+        return [] if any("unchecked" in state for state in states) else states
+    return wait_for(ask, "the host checks the images", 60, 1)
+
+
 def another_image_takes_the_name(s: CephSite, guest: str, *commands: str) -> None:
-    state = s.c.essaim(3, "vm", "history", guest)["states"][0]
+    state = checked_states(s, guest)[0]
     image = state["disks"][0]["path"].removeprefix("rbd:")
     s.ceph.run("rbd", "rename", image, f"{POOL}/aside")
     s.ceph.run("rbd", "create", "--size", "8M", image)
-    expect(state["whole"] and not is_whole(s, guest, state["id"]), "that image is not the kept one")
+    expect(state["whole"] and not checked_states(s, guest)[0]["whole"], "that image is not the kept one")
     for words in commands:
         for more in (["--dry-run"], []):
             s.fails(*words.split(), *more, says="lacks the tag")
@@ -60,7 +68,7 @@ def repairs(clusters: list[Any]) -> None:
 
     s.ceph.run("rbd", "snap", "purge", f"{POOL}/{kept}")
     s.ceph.run("rbd", "trash", "move", f"{POOL}/{kept}")  # The snapshot is its clone.
-    rows = s.c.essaim(3, "vm", "history", "web")["states"]
+    rows = checked_states(s, "web")
     expect([(row["whole"], row["disks"][0]["contents"]) for row in rows] == [(True, "kept"), (False, "lost")],
            f"only the kept state has lost its image: {rows}")
     s.do("vm", "start", "web")
