@@ -35,6 +35,18 @@ def take_snapshots(lab: ZfsSite) -> None:
         lab.run(f"vm snapshot {guest} first")
 
 
+def no_answer_proves_nothing(lab: ZfsSite) -> None:
+    revert = "vm revert on-tank --to first --confirm on-tank --dry-run"
+    lab.sh("b", "echo 40 >/run/delay")
+    lab.wrap("/usr/sbin/zfs", 'case "$*" in get*.kept-*) sleep $(cat /run/delay);; esac')
+    lab.run(revert, says="does not answer, or is not mounted", status=1)
+    state, = lab.essaim("vm history on-tank", "b")["states"]
+    expect("unchecked" in state and state["disks"][0]["contents"] != "lost", f"the history does not guess: {state}")
+    lab.sh("b", "echo 3 >/run/delay")
+    lab.run(revert, says="return 'on-tank' to the snapshot")
+    lab.sh("b", "mv /usr/real/zfs /usr/sbin/zfs")
+
+
 def a_name_proves_nothing(lab: ZfsSite) -> None:
     for storage, (listing, *_) in COMMANDS.items():
         guest = f"on-{storage}"
@@ -80,5 +92,6 @@ def other_users_are_named(lab: ZfsSite) -> None:
 @case("zfs beside an administrator: other zvols, clones and holds are neither deleted nor taken for volumes", lasts=500)
 def foreign(new_site: Any) -> None:
     lab = ZfsSite(new_site)
-    for part in (take_snapshots, a_replaced_zvol_is_missing, other_users_are_named, a_name_proves_nothing):
+    for part in (take_snapshots, a_replaced_zvol_is_missing, other_users_are_named, no_answer_proves_nothing,
+                 a_name_proves_nothing):
         part(lab)

@@ -17,6 +17,11 @@
 #define REPORTED_WITHIN_S 300 /* Until then, a report of LVM may predate the snapshot. */
 #define ONE_FILE_WORD "missing-file"
 
+const char *revert_tag(const struct disk_list *revert, const struct disk_end *end)
+{
+	return end->kind == DISK_LVM && !revert->whole ? LVM_ANY_OWN_TAG : end->tag;
+}
+
 const char *kept_tag(const struct disk_list *record, uint32_t index)
 {
 	const struct disk_end *end = kept_end(record, index);
@@ -24,8 +29,7 @@ const char *kept_tag(const struct disk_list *record, uint32_t index)
 	              (is_snapshot(record) || end->volume[0] != '\0');
 	if (!tagged || end->tag[0] == '\0')
 		return "";
-	return end->kind == DISK_LVM && record->reverts && !record->whole ? LVM_ANY_OWN_TAG
-	                                                                  : end->tag;
+	return record->reverts ? revert_tag(record, end) : end->tag;
 }
 
 static bool find_disk(const struct engine_view *view, const struct disk_list *record,
@@ -237,13 +241,20 @@ bool kept_next_file(const struct engine_view *view, const struct disk_list *reco
 	return false;
 }
 
+static int refuse_lost(const char *path, struct bytes reason, struct step_why *why)
+{
+	verdict_cause(why, STEP_FAILED,
+	              bytes_are(reason, KEPT_IS_ANOTHER) ? CAUSE_EXISTS : CAUSE_MISSING, "%s %.*s",
+	              path, (int)reason.size, (const char *)reason.data);
+	return -EINVAL;
+}
+
 int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
                             const char *path, struct step_why *why)
 {
 	static struct disk_list record; /* too large for the stack */
 	char expected[KEPT_EXPECTATION_SIZE];
 	const char *const words[] = {ONE_FILE_WORD, path, expected};
-	struct step_why ignored;
 	struct bytes answer;
 	uint32_t index;
 	if (context->preflight == NULL || !context->preflight->request.dry_run ||
@@ -252,17 +263,15 @@ int kept_require_in_dry_run(const struct plan_context *context, node_id host, co
 		return 0;
 	if (is_reported_by_now(&record, context->now_wall) &&
 	    logical_volume_is_absent(context->view, host, path, kept_tag(&record, index))) {
-		verdict_cause(why, STEP_FAILED, CAUSE_MISSING,
-		              "%s is missing, or lacks the tag that was recorded", path);
-		return -EINVAL;
+		bool missing = logical_volume_is_absent(context->view, host, path, "");
+		return refuse_lost(path, text_bytes(missing ? "is missing" : KEPT_IS_ANOTHER), why);
 	}
 	kept_expectation(&record, index, expected);
-	if (!is_asked_about(kept_end(&record, index)) ||
-	    vm_ask_in_dry_run(context, (struct host_question){host, words, 3}, &answer, &ignored) !=
-	        0 ||
-	    bytes_are(answer, "no"))
+	if (!is_asked_about(kept_end(&record, index)))
 		return 0;
-	verdict_cause(why, STEP_FAILED, CAUSE_MISSING, "%s %.*s", path, (int)answer.size,
-	              (const char *)answer.data);
-	return -EINVAL;
+	int status =
+	    vm_ask_in_dry_run(context, (struct host_question){host, words, 3}, &answer, why);
+	if (status != 0 || bytes_are(answer, "no"))
+		return status == -EIO ? status : 0;
+	return refuse_lost(path, answer, why);
 }

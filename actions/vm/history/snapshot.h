@@ -65,6 +65,7 @@ void snapshots_say_staying(const struct engine_view *view, const char *owner,
 /* ---- kept_presence.c ---- */
 
 #define KEPT_EXPECTATION_SIZE (VOLUME_TAG_MAX + 24)
+#define KEPT_IS_ANOTHER "is not the recorded volume, since it lacks the tag"
 
 /*
  * For use, not for storing: if one DRBD host has lost its copies, the other becomes both `source`
@@ -97,13 +98,15 @@ bool kept_volume_is_lost(const struct engine_view *view, instant now_wall,
 /* The paths that any kept state has in folders or pools. Start with *cursor = 0. */
 bool kept_next_file(const struct engine_view *view, const struct disk_list *record,
                     uint32_t *cursor, char out[DISK_KEPT_PATH_SIZE]);
+/* The tag that a revert accepts on that volume. */
+const char *revert_tag(const struct disk_list *revert, const struct disk_end *end);
 /* The tag that its volume must have. "": it is a file, or it never was a volume. */
 const char *kept_tag(const struct disk_list *record, uint32_t index);
 /* "BYTES:TAG", for a question to its host (node/hand/virt/presence.h). Firmware follows the disks.
  */
 void kept_expectation(const struct disk_list *record, uint32_t index,
                       char out[KEPT_EXPECTATION_SIZE]);
-/* Refuses a lost disk of the record with that tag. In a real run, the steps do. 0 or -errno. */
+/* Refuses a lost or unknown disk of that record. In a real run, the steps do. 0 or -errno. */
 int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
                             const char *path, struct step_why *why);
 

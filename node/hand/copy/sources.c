@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
-#include "actions/storage/storage_reported.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/snapshot.h"
 #include "node/hand/copy/copy.h"
@@ -200,9 +199,7 @@ void sources_recover(const struct disk_list *list)
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		const struct disk_end *to = &disk->to;
 		if (to->volume[0] != '\0' && strcmp(disk->from.path, to->path) != 0)
-			require_recorded(to, disk->from.path,
-			                 to->kind == DISK_LVM && !list->whole ? LVM_ANY_OWN_TAG
-			                                                      : to->tag);
+			require_recorded(to, disk->from.path, revert_tag(list, to));
 	}
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (strcmp(disk->from.path, disk->to.path) != 0 &&

@@ -54,8 +54,8 @@ static int still_alive(const char *uuid)
 int containers_stop(const json_t *uuids)
 {
 	const char *alive = NULL;
-	for (int64_t end = clock_ms() + STOP_MS;
-	     (alive = find_alive(uuids, true)) != NULL && clock_ms() < end;)
+	for (int64_t end = monotonic_ms() + STOP_MS;
+	     (alive = find_alive(uuids, true)) != NULL && monotonic_ms() < end;)
 		usleep(POLL_US);
 	return alive == NULL ? VIRT_DONE : still_alive(alive);
 }

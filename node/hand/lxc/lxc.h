@@ -66,7 +66,6 @@ bool file_read(const char *path, char *out, size_t room);
 bool file_write(const char *path, const char *text);
 /* Replaces it atomically, and durably if `sync`. */
 bool file_replace(const char *path, const char *text, bool sync);
-int64_t clock_ms(void);
 
 /* child_exec with the umask that a guest expects. */
 _Noreturn void tool_exec(const char *const *words, struct child_files files);

@@ -180,9 +180,9 @@ int run_freeze(const char *uuid, bool frozen)
 	if (!run_record_read(uuid, &record) ||
 	    !set_control(&record, "cgroup.freeze", frozen ? "1" : "0"))
 		return virt_fail(CAUSE_EXIT(CAUSE_NOT_RUNNING), "it is not running");
-	for (int64_t end = clock_ms() + FREEZE_MS;
+	for (int64_t end = monotonic_ms() + FREEZE_MS;
 	     !has_event(&record, frozen ? "frozen 1" : "frozen 0"); usleep(POLL_US)) {
-		if (clock_ms() < end)
+		if (monotonic_ms() < end)
 			continue;
 		set_control(&record, "cgroup.freeze", "0");
 		return virt_fail(VIRT_FAILED,

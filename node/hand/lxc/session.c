@@ -100,7 +100,7 @@ static void give_terminal_to_guest(const struct session *s)
 {
 	struct pollfd attach = {.fd = pidfd_open(s->child, 0), .events = POLLIN};
 	bool given = false;
-	for (int64_t end = clock_ms() + TERMINAL_MS; !given && clock_ms() < end;) {
+	for (int64_t end = monotonic_ms() + TERMINAL_MS; !given && monotonic_ms() < end;) {
 		for (int fd = STDERR_FILENO + 1; !given && fd < ATTACH_FILES_MAX; fd++)
 			given = give_away(attach.fd, fd);
 		given =

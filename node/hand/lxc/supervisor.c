@@ -203,7 +203,7 @@ static int boot(struct run *r)
 	if (code != VIRT_DONE)
 		return code;
 	cpu_sets_balance();
-	r->booted_ms = clock_ms();
+	r->booted_ms = monotonic_ms();
 	r->lxc = fork();
 	if (r->lxc == 0)
 		become_lxc(r);
@@ -211,7 +211,7 @@ static int boot(struct run *r)
 		return fail_errno(VIRT_REFUSED, "start", "a process");
 	if (wait_for_init(r))
 		return VIRT_DONE;
-	for (int64_t end = clock_ms() + YOUNG_MS; !lxc_has_ended(r) && clock_ms() < end;)
+	for (int64_t end = monotonic_ms() + YOUNG_MS; !lxc_has_ended(r) && monotonic_ms() < end;)
 		usleep(POLL_US);
 	return explain_failure(r);
 }
@@ -250,7 +250,7 @@ static int wait_for_end(struct run *r, const sigset_t *signals)
 			ask_init(r, "--reboot");
 		} else if (number == SIGNAL_SHUT_DOWN || number == SIGNAL_END ||
 		           (number < 0 && repeat)) {
-			repeat = clock_ms() < r->booted_ms + YOUNG_MS;
+			repeat = monotonic_ms() < r->booted_ms + YOUNG_MS;
 			ask_init(r, "--nokill");
 		}
 	}

@@ -114,15 +114,15 @@ static bool is_writing(const struct tracker *t)
  */
 static int settle(struct tracker *t)
 {
-	int64_t end = clock_ms() + SETTLING_MS, since = 0, surplus = 0;
-	for (t->surplus = INT64_MIN; clock_ms() < end; usleep(SAMPLE_US)) {
+	int64_t end = monotonic_ms() + SETTLING_MS, since = 0, surplus = 0;
+	for (t->surplus = INT64_MIN; monotonic_ms() < end; usleep(SAMPLE_US)) {
 		bool writing = is_writing(t);
 		if (!measure_surplus(t, &surplus) || writing || surplus < t->surplus)
 			continue;
 		if (surplus > t->surplus)
-			since = clock_ms();
+			since = monotonic_ms();
 		t->surplus = surplus;
-		if (clock_ms() - since >= STEADY_MS)
+		if (monotonic_ms() - since >= STEADY_MS)
 			return VIRT_DONE;
 	}
 	return virt_fail(VIRT_REFUSED, "its writes did not pause within %d seconds",
@@ -146,16 +146,17 @@ static const char *follow(struct tracker *t, int supervisor, int64_t idle_ms)
 {
 	struct pollfd *running = &t->trace.fds[t->trace.count];
 	*running = (struct pollfd){.fd = supervisor, .events = POLLIN};
-	for (int64_t used = clock_ms(); running->fd >= 0 || !run_device_is_closed(&t->record);) {
+	for (int64_t used = monotonic_ms();
+	     running->fd >= 0 || !run_device_is_closed(&t->record);) {
 		poll(t->trace.fds, t->trace.count + 1, running->fd >= 0 ? LOOK_MS : CLOSING_MS);
 		if (running->revents != 0)
 			running->fd = -1;
 		block_trace_read(&t->trace, mark, t->file);
 		if (has_readers(t))
-			used = clock_ms();
+			used = monotonic_ms();
 		if (t->trace.lost)
 			return "the kernel dropped some reports of its writes";
-		if (is_removed(t) || clock_ms() - used > idle_ms)
+		if (is_removed(t) || monotonic_ms() - used > idle_ms)
 			return "the copy paused for too long to go on tracking its writes";
 	}
 	return NULL;
@@ -165,7 +166,7 @@ static const char *follow(struct tracker *t, int supervisor, int64_t idle_ms)
 static const char *finish(struct tracker *t)
 {
 	struct stat volume;
-	int64_t surplus = 0, end = clock_ms() + LOOK_MS;
+	int64_t surplus = 0, end = monotonic_ms() + LOOK_MS;
 	bool known = stat(t->record.volume, &volume) == 0 && stamp_of(&volume, &t->file->stamp);
 	/* Another container may have taken the loop device already, and be writing to it. */
 	for (; known; usleep(SAMPLE_US)) {
@@ -173,7 +174,7 @@ static const char *finish(struct tracker *t)
 		known = measure_surplus(t, &surplus);
 		if (!writing && surplus >= t->surplus)
 			break;
-		if (clock_ms() > end)
+		if (monotonic_ms() > end)
 			return MISCOUNTED;
 	}
 	if (!known)

@@ -147,11 +147,11 @@ int usage_print(const char *uuid)
 	       *init = NULL;
 	int code =
 	    uuid != NULL ? add_running(inits, uuid, NULL) : container_each(add_running, inits);
-	int64_t began_ms = clock_ms();
+	int64_t began_ms = monotonic_ms();
 	json_object_foreach(inits, uuid, init)
 	    json_object_set_new(first, uuid, sample(uuid, json_integer_value(init)));
 	usleep(json_object_size(inits) > 0 ? INTERVAL_US : 0);
-	int64_t interval_ms = clock_ms() - began_ms;
+	int64_t interval_ms = monotonic_ms() - began_ms;
 	json_object_foreach(inits, uuid, init)
 	{
 		json_t *usage = sample(uuid, json_integer_value(init));

@@ -106,8 +106,8 @@ int volume_attach(const char *path, struct run_record *record, int *out_fd)
 		say(record->volume, sizeof record->volume, "%s", path);
 		return rbd_device_open(path, record->device, out_fd);
 	}
-	for (int64_t end = clock_ms() + BUSY_MS;
-	     (fd = open_unused(path)) < 0 && errno == EBUSY && clock_ms() < end;)
+	for (int64_t end = monotonic_ms() + BUSY_MS;
+	     (fd = open_unused(path)) < 0 && errno == EBUSY && monotonic_ms() < end;)
 		usleep(POLL_US);
 	if (fd < 0 && errno == EBUSY)
 		return virt_fail(CAUSE_EXIT(CAUSE_IN_USE),

@@ -121,7 +121,7 @@ static void end_virt(struct watch *w)
 	w->virt_fd = -1;
 	w->pending_size = 0;
 	w->away = true;
-	w->due_ms = clock_ms() + w->retry_ms;
+	w->due_ms = monotonic_ms() + w->retry_ms;
 	w->retry_ms = w->retry_ms < RETRY_MAX_MS ? 2 * w->retry_ms : RETRY_MAX_MS;
 }
 
@@ -133,14 +133,14 @@ static void start_virt(struct watch *w, const char *helper)
 		close(ends[1]);
 	}
 	w->virt_fd = ends[0];
-	w->due_ms = clock_ms() + FIRST_ANSWER_MS;
+	w->due_ms = monotonic_ms() + FIRST_ANSWER_MS;
 	if (w->virt <= 0)
 		end_virt(w);
 }
 
 static int patience_ms(const struct watch *w)
 {
-	int64_t most = w->stopping ? STOPPING_MS : ANYWAY_MS, left = w->due_ms - clock_ms();
+	int64_t most = w->stopping ? STOPPING_MS : ANYWAY_MS, left = w->due_ms - monotonic_ms();
 	return (int)(w->due_ms == 0 || left > most ? most : left > 0 ? left : 0);
 }
 
@@ -156,7 +156,7 @@ static int follow(struct watch *w, int changes)
 		    virt_find_helper("essaim-virt", helper)) /* The daemon asks again. */
 			return virt_fail(VIRT_AWAY, "essaim-virt has been installed or removed");
 		bool ended = fds[1].revents != 0 && !read_machines(w);
-		bool due = w->due_ms != 0 && clock_ms() >= w->due_ms;
+		bool due = w->due_ms != 0 && monotonic_ms() >= w->due_ms;
 		if (ended || (due && w->virt > 0))
 			end_virt(w);
 		else if (due)

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "node/hand/virt/edit/edit.h"
@@ -76,19 +75,12 @@ static _Noreturn void ask_agents(const char *uri, const json_t *guests, size_t f
 	_exit(0);
 }
 
-static int64_t clock_ms(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static void take_answers(int fd, json_t *answer)
 {
 	char text[MESSAGE_MAX];
 	struct pollfd workers = {.fd = fd, .events = POLLIN};
-	for (int64_t until = clock_ms() + AGENT_PATIENCE_MS, left = AGENT_PATIENCE_MS;
-	     left > 0 && poll(&workers, 1, (int)left) > 0; left = until - clock_ms()) {
+	for (int64_t until = monotonic_ms() + AGENT_PATIENCE_MS, left = AGENT_PATIENCE_MS;
+	     left > 0 && poll(&workers, 1, (int)left) > 0; left = until - monotonic_ms()) {
 		ssize_t size = recv(fd, text, sizeof text, 0);
 		if (size <= 0)
 			return;

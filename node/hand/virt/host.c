@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "actions/storage/disk_list.h"
@@ -17,6 +18,13 @@
 #include "node/hand/common/zvol_link.h"
 #include "node/net/host_links.h"
 #include "proto/text/shell.h"
+
+int64_t monotonic_ms(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
 
 /* ---- input and output ---- */
 

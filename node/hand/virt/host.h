@@ -21,6 +21,7 @@ int virt_print(const struct vm_seen *vm);
 bool virt_read_input(char *out, size_t room, size_t *size);
 /* The path of a helper beside this program. False: it is not installed. */
 bool virt_find_helper(const char *name, char out[PATH_MAX]);
+int64_t monotonic_ms(void);
 
 /* Finds the file or device `path`, or else the volume `path`.raw. `what` names it in the error. */
 int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);

@@ -8,17 +8,18 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/history/snapshot.h"
 #include "node/hand/ceph/client.h"
 #include "node/hand/virt/host.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/volume/zfs.h"
 
-#define PATIENCE_MS 2700 /* The daemon waits for HOST_QUERY_PATIENCE. */
+#define PATIENCE_MS 2700       /* The daemon waits for HOST_QUERY_PATIENCE. */
+#define PLAN_PATIENCE_MS 15000 /* A question of a plan has the 20 s of its tunnel. */
 #define PARALLEL 8
 #define RESULT_BASE 64 /* so that a failure's exit code is no result */
 
@@ -88,13 +89,6 @@ static enum presence presence_of(const char *path, const char *expected)
 	                                                                           : IS_PRESENT;
 }
 
-static int64_t now_ms(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* A pool is asked in a process of its own, which ends in time: its programs are slow to start, and
  * `zfs` can hang on a suspended pool. */
 static pid_t start_check(const char *path, const char *expected, int64_t limit_ms)
@@ -120,10 +114,10 @@ int presence_print_if_missing(const char *path, const char *expected)
 	    [IS_PRESENT] = "no",
 	    [IS_MISSING] = "is missing",
 	    [IS_TRUNCATED] = "was truncated after the snapshot was taken",
-	    [IS_ANOTHER] = "is not the recorded volume, since it lacks the tag",
+	    [IS_ANOTHER] = KEPT_IS_ANOTHER,
 	};
 	enum presence presence = source_is_zvol(path)
-	                             ? await_check(start_check(path, expected, PATIENCE_MS))
+	                             ? await_check(start_check(path, expected, PLAN_PATIENCE_MS))
 	                             : presence_of(path, expected);
 	if (presence == IS_UNKNOWN)
 		return virt_fail(VIRT_FAILED,
@@ -158,7 +152,7 @@ int presence_print_missing(void)
 	char *line = NULL, *path;
 	size_t capacity = 0;
 	struct batch batch = {0};
-	int64_t end = now_ms() + PATIENCE_MS;
+	int64_t end = monotonic_ms() + PATIENCE_MS;
 	json_t *answer = json_pack("{s:[], s:[]}", "missing", "unknown");
 	while (getdelim(&line, &capacity, '\0', stdin) > 1 && (path = strchr(line, ' ')) != NULL) {
 		*path++ = '\0';
@@ -167,7 +161,7 @@ int presence_print_missing(void)
 			continue;
 		}
 		say(batch.paths[batch.count], DISK_KEPT_PATH_SIZE, "%s", path);
-		batch.children[batch.count++] = start_check(path, line, end - now_ms());
+		batch.children[batch.count++] = start_check(path, line, end - monotonic_ms());
 		if (batch.count == PARALLEL)
 			finish_batch(&batch, answer);
 	}

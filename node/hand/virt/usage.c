@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "node/hand/virt/addresses.h"
@@ -36,13 +35,6 @@ static const struct {
     {"net.*.rx.bytes", "received_bytes", "receive_rate", 1},
     {"net.*.tx.bytes", "sent_bytes", "send_rate", 1},
 };
-
-static json_int_t clock_ms(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static double number(const json_t *object, const char *key)
 {
@@ -80,7 +72,7 @@ static json_t *take_sample(virDomainPtr *domains)
 	char uuid[VM_UUID_TEXT];
 	virDomainStatsRecordPtr *records = NULL;
 	json_t *guests = json_object();
-	json_int_t began = clock_ms();
+	json_int_t began = monotonic_ms();
 	int count = domains[0] == NULL
 	                ? 0
 	                : virDomainListGetStats(domains, STATISTICS, &records,
@@ -138,7 +130,8 @@ static void add_usage(virDomainPtr *domains, bool all, json_t *answer)
 		       *sample = take_sample(domains);
 	if (json_object_size(json_object_get(sample, "guests")) > 0 &&
 	    !can_compare(earlier, sample)) {
-		json_int_t left_ms = (json_int_t)number(sample, "at") + SHORTEST_MS - clock_ms();
+		json_int_t left_ms =
+		    (json_int_t)number(sample, "at") + SHORTEST_MS - monotonic_ms();
 		json_decref(earlier);
 		earlier = sample;
 		usleep(left_ms > 0 ? (useconds_t)left_ms * 1000 : 0);

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "node/hand/virt/describe.h"
@@ -54,22 +53,15 @@ int virt_tell(virConnectPtr libvirt, char **before)
 	return VIRT_DONE;
 }
 
-static int64_t clock_ms(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static void on_timer(int timer, void *context)
 {
 	struct watch *w = context;
-	int64_t began = clock_ms();
+	int64_t began = monotonic_ms();
 	w->look_due = false;
 	alarm(PATIENCE_S);
 	w->code = virt_tell(w->libvirt, &w->told);
 	alarm(0);
-	w->took_ms = (int)(clock_ms() - began);
+	w->took_ms = (int)(monotonic_ms() - began);
 	w->over = w->over || w->code != VIRT_DONE;
 	virEventUpdateTimeout(timer, ANYWAY_MS);
 }

@@ -157,7 +157,7 @@ void logical_inspect(const struct disk_list *list, struct disk_copy *disk)
 	if (volume.open && !source_may_be_used(list, disk))
 		require_closed(from->path);
 	if (from->tag[0] != '\0' && !volume.tagged)
-		fail(NOT_RECORDED, from->path, from->tag);
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED, from->path, from->tag);
 	if (list->move && volume.has_snapshots)
 		fail("'%s' has snapshots, which cannot be moved: remove them first (essaim volume "
 		     "list)",

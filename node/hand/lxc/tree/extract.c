@@ -78,9 +78,9 @@ int tree_fail(const struct tree *t, const char *path)
 static void show_progress(const struct tree *t)
 {
 	static int64_t shown_ms;
-	if (clock_ms() - shown_ms < PROGRESS_MS)
+	if (monotonic_ms() - shown_ms < PROGRESS_MS)
 		return;
-	shown_ms = clock_ms();
+	shown_ms = monotonic_ms();
 	size_t done = (size_t)archive_filter_bytes(t->archive, -1);
 	dprintf(STDOUT_FILENO, "progress %zu %zu\n", done < t->size_bytes ? done : t->size_bytes,
 	        t->size_bytes);

@@ -32,17 +32,38 @@ def checked_states(s: CephSite, guest: str) -> list[dict[str, Any]]:
     return wait_for(ask, "the host checks the images", 60, 1)
 
 
-def another_image_takes_the_name(s: CephSite, guest: str, *commands: str) -> None:
-    state = checked_states(s, guest)[0]
+def replace_image(s: CephSite, state: dict[str, Any]) -> str:
     image = state["disks"][0]["path"].removeprefix("rbd:")
     s.ceph.run("rbd", "rename", image, f"{POOL}/aside")
     s.ceph.run("rbd", "create", "--size", "8M", image)
+    return image
+
+
+def another_image_takes_the_name(s: CephSite, guest: str, *commands: str) -> None:
+    state = checked_states(s, guest)[0]
+    image = replace_image(s, state)
     expect(state["whole"] and not checked_states(s, guest)[0]["whole"], "that image is not the kept one")
     for words in commands:
         for more in (["--dry-run"], []):
-            s.fails(*words.split(), *more, says="lacks the tag")
+            done = s.c.essaim(1, "--timeout", "150s", *words.split(), *more, check=False, timeout=170)
+            expect(done.returncode == 1 and "lacks the tag" in done.stdout and
+                   '"cause": "already_exists"' in done.stdout, f"{words} {more} is refused: {done.stdout}")
     s.ceph.run("rbd", "rm", image)
     s.ceph.run("rbd", "rename", f"{POOL}/aside", image)
+
+
+def rotation_counts_no_replaced_snapshot(s: CephSite) -> None:
+    def run_job() -> None:
+        s.do("op", "wait", s.c.essaim(1, "job", "run", "nightly")["operation"])
+
+    create(s, "rotated")
+    s.do("job", "add", "nightly", "--every", "1d", "--", "vm", "snapshot", "rotated", "--keep", "2")
+    run_job()
+    run_job()
+    replace_image(s, checked_states(s, "rotated")[1])
+    run_job()
+    whole = [state["whole"] for state in checked_states(s, "rotated")]
+    expect(whole == [True, False, True], f"two usable snapshots remain: {whole}")
 
 
 @case("ceph: interrupted reverts are repaired, and the history shows a removed or replaced image as lost", lasts=60)
@@ -71,5 +92,6 @@ def repairs(clusters: list[Any]) -> None:
     rows = checked_states(s, "web")
     expect([(row["whole"], row["disks"][0]["contents"]) for row in rows] == [(True, "kept"), (False, "lost")],
            f"only the kept state has lost its image: {rows}")
+    rotation_counts_no_replaced_snapshot(s)
     s.do("vm", "start", "web")
     s.counts_in("web")
