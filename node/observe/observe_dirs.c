@@ -129,6 +129,11 @@ static void miss_volumes(const struct dirs_watch *w, const char *text, struct di
 	}
 }
 
+static instant limit_of(const struct dirs_entry *e)
+{
+	return e->seen.kind == DIR_POOL ? POOL_LIMIT : LIMIT;
+}
+
 static void take(struct dirs_watch *w, struct dirs_entry *e, const struct hand_result *r)
 {
 	struct dir_seen fresh = e->seen;
@@ -149,7 +154,7 @@ static void take(struct dirs_watch *w, struct dirs_entry *e, const struct hand_r
 	if (ended && r->code == FILE_MISSING)
 		note(w, e, INVENTORY_NONE, 0);
 	else if (r->outcome == HAND_TIMED_OUT || r->outcome == HAND_STUCK || (ended && r->code == FILE_STALE))
-		note(w, e, INVENTORY_STUCK, w->wall - LIMIT);
+		note(w, e, INVENTORY_STUCK, w->wall - (ended ? LIMIT : limit_of(e)));
 	else
 		note(w, e, INVENTORY_UNKNOWN, w->wall);
 }
@@ -191,7 +196,7 @@ static void look(struct dirs_watch *w, struct dirs_entry *e)
 		return;
 	e->starved = 0;
 	memcpy(s->storage, e->seen.storage, sizeof s->storage);
-	if (tool_ask(&s->tool, &e->question, e->seen.kind == DIR_POOL ? POOL_LIMIT : LIMIT, on_done, s) < 0)
+	if (tool_ask(&s->tool, &e->question, limit_of(e), on_done, s) < 0)
 		note(w, e, INVENTORY_UNKNOWN, w->wall);
 }
 
