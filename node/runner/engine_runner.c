@@ -448,6 +448,8 @@ static void give_next(struct run *r)
 	}
 	for (uint32_t i = 0; i < r->command.word_count; i++)
 		arguments[count++] = r->command.words[i];
+	if (tells_progress(&r->command))
+		r->command.output_limit = PROGRAM_OUTPUT_MAX;
 	duration left = r->command.timeout;
 	if (r->command.program == PROGRAM_HOOK && (left = r->until - body_clock_monotonic()) < MILLISECOND)
 		left = MILLISECOND;
