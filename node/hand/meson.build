@@ -185,7 +185,7 @@ virt_sources = files(
   'virt/edit/edit.c',
   'virt/edit/hardware.c',
   'virt/edit/hotplug.c',
-  'virt/edit/mirror.c',
+  'virt/edit/mirror.c', 'virt/edit/space_watch.c',
   'virt/edit/settings.c',
   'virt/edit/passthrough.c',
   'virt/edit/snapshots.c',

@@ -59,7 +59,10 @@ static BUILD(mirror)
 	say(rate, sizeof rate, "%llu", disks == NULL ? 0 : (unsigned long long)disks->rate_bytes);
 	bool built = ask(context, "mirror", rate, false, out);
 	out->program = PROGRAM_VIRT_IMAGE;
-	return built;
+	if (!built || disks == NULL)
+		return false;
+	out->input_size = (uint32_t)disk_list_encode(disks, out->input, DISK_LIST_TEXT_MAX);
+	return out->input_size > 0;
 }
 
 static BUILD(unmirror)

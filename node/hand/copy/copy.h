@@ -16,6 +16,7 @@
  *     roll-back     undoes as much of `recover` and `keep` as an interrupted revert has done
  *     delete        on the source: deletes the kept sources
  *     observe       fails unless every source exists
+ *     space         exits with the code of CAUSE_NO_SPACE if a target is short of space
  *     forward PATH [disks]
  *                   joins a channel to one of libvirt's sockets. Only with `disks` does it read
  *                   the list, and then it ends when a target runs short of space
@@ -84,6 +85,7 @@ struct space_guard {
 void space_take(struct space_guard *guard, int fd, uint64_t size_bytes);
 /* Prints that failure's reason on stdout, if it applies to this target. */
 void space_report_shortage(const struct disk_end *end);
+void space_require(const struct disk_list *list);
 
 /* ---- sources.c ---- */
 

@@ -25,7 +25,7 @@ static const struct {
     {"observe", sources_observe},     {"publish", targets_publish},
     {"update", copy_update},          {"recover", sources_recover},
     {"unrecover", sources_unrecover}, {"roll-back", sources_roll_back},
-    {"firmware", firmware_replace},
+    {"firmware", firmware_replace},   {"space", space_require},
 };
 
 static bool read_list(struct disk_list *out)

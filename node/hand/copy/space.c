@@ -4,6 +4,7 @@
  */
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
@@ -30,8 +31,9 @@ static uint64_t next_step(const struct disk_end *end, struct step_why *why)
 		return 0;
 	}
 	uint64_t half = (space.free_bytes - space.headroom_bytes) / 2;
+	uint64_t least = smaller(space.headroom_bytes / 4 + 1, POOL_STEP_MIN);
 	return end->kind == DISK_FILE ? smaller(half + 1, FOLDER_STEP_MAX)
-	                              : smaller(half + POOL_STEP_MIN, POOL_STEP_MAX);
+	                              : smaller(half + least, POOL_STEP_MAX);
 }
 
 /* Unlike a file system, a pool does not count what is still in the page cache. In a live copy, QEMU
@@ -66,6 +68,18 @@ void space_take(struct space_guard *guard, int fd, uint64_t size_bytes)
 		if (step == 0)
 			fail("%s", why.text);
 		guard->allowed_bytes = smaller(guard->allowed_bytes, step);
+	}
+}
+
+void space_require(const struct disk_list *list)
+{
+	struct step_why why;
+	setpriority(PRIO_PROCESS, 0,
+	            0); /* It runs again and again, so not at the hand's priority. */
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		flush_target(&disk->to, -1);
+		if (next_step(&disk->to, &why) == 0)
+			fail_with(CAUSE_EXIT(CAUSE_NO_SPACE), "%s", why.text);
 	}
 }
 

@@ -22,7 +22,8 @@
  * So can these. A DISK is the four words LABEL file|block|stack raw|qcow2 PATH.
  *
  *     mirror UUID RATE DISK...
- *         starts copies to existing disks, and waits until they are in step
+ *         starts copies to existing disks, and waits until they are in step. Stdin is their
+ *         list for `essaim-copy space`
  *     switch UUID resume|hold DISK...
  *         pauses the guest and moves it to the copies. Prints "partial" if only some have moved
  *     unmirror UUID resume|hold DISK...

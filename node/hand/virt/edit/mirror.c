@@ -9,11 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "actions/storage/disk_list.h"
 #include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/edit/space_watch.h"
 #include "node/hand/virt/power.h"
 #include "node/hand/virt/qemu_process.h"
 #include "proto/text/text.h"
@@ -98,27 +98,27 @@ static void print_progress(virDomainPtr domain, const struct disk_changes *disks
 	fflush(stdout);
 }
 
-/* A copy that took the last space of a folder would pause the other guests there. */
-static int check_space(const struct disk_changes *disks)
+static int await_copies(virDomainPtr domain, const struct disk_changes *disks,
+                        struct space_watch *space)
 {
-	struct statvfs system;
-	for (const struct disk_change *disk = disks->list; disk < disks->list + disks->count;
-	     disk++) {
-		if (!disk->block && statvfs(disk->path, &system) == 0 &&
-		    (uint64_t)system.f_bavail * system.f_frsize <
-		        disks_headroom((uint64_t)system.f_blocks * system.f_frsize))
-			return virt_fail(VIRT_REFUSED,
-			                 "the copy was stopped because the storage of %s is nearly "
-			                 "full\tessaim storage list",
-			                 disk->path);
+	struct counts counts;
+	int code = VIRT_DONE;
+	for (; code == VIRT_DONE; usleep(POLL_MICROSECONDS)) {
+		if (!count(domain, disks, &counts))
+			return virt_failed();
+		if (counts.copying < disks->count)
+			return refuse_ended();
+		if (counts.ready == disks->count)
+			break;
+		print_progress(domain, disks);
+		code = space_watch_poll(space);
 	}
-	return VIRT_DONE;
+	return code;
 }
 
 int edit_mirror(virDomainPtr domain, char **words)
 {
 	struct disk_changes disks;
-	struct counts counts;
 	int code = edit_read_disks(words + 1, &disks);
 	xmlDocPtr live = code == VIRT_DONE ? definition_read(domain, true) : NULL;
 	for (uint32_t i = 0; code == VIRT_DONE && i < disks.count; i++) {
@@ -128,16 +128,13 @@ int edit_mirror(virDomainPtr domain, char **words)
 			code = virt_failed();
 	}
 	xmlFreeDoc(live);
-	for (; code == VIRT_DONE; usleep(POLL_MICROSECONDS)) {
-		if (!count(domain, &disks, &counts))
-			return virt_failed();
-		if (counts.copying < disks.count)
-			return refuse_ended();
-		if (counts.ready == disks.count)
-			break;
-		print_progress(domain, &disks);
-		code = check_space(&disks);
-	}
+	if (code != VIRT_DONE)
+		return code;
+	struct space_watch space;
+	code = space_watch_begin(&space);
+	if (code == VIRT_DONE)
+		code = await_copies(domain, &disks, &space);
+	space_watch_end(&space);
 	return code;
 }
 

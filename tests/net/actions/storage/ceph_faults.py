@@ -14,6 +14,7 @@ from ceph_volumes import IMAGE, create
 from cluster import expect, wait_for
 from everyday_site import local_file, values
 from ha_wanted import lead, protect, shows
+from migration_site import FOLDER
 from restart import halted
 from vm_needs import LOCAL, TPM, xml_file
 
@@ -88,6 +89,26 @@ def keys(clusters: list[Any]) -> None:
     for node in (1, 2):
         wait_for(lambda n=node: "essaim" not in secrets(s, n) and not os.listdir(s.file(n, "/var/lib/essaim-ceph")),
                  f"n{node} has forgotten the key", 30, 0.5)
+
+
+@case("ceph: a live move within one host stops before the pool is full", lasts=60)
+def last_space(clusters: list[Any]) -> None:
+    def stored() -> int:
+        return next(pool["stats"]["stored"] for pool in s.ceph.ask("ceph", "df")["pools"] if pool["name"] == POOL)
+
+    s = CephSite(clusters)
+    ballast = 128 << 20  # The pool's headroom is then 6 MiB.
+    s.ceph.write("ballast", b"x" * ballast)
+    s.create(FOLDER, ballast_mib=5)
+    wait_for(lambda: stored() >= ballast, "Ceph counts the ballast", 60, 1)
+    move = s.c.essaim(1, "vm", "migrate", "web", "--storage", "pool", "--limit-rate", "64K", "--detach")
+    wait_for(lambda: s.live_xml("web").find("devices/disk/mirror") is not None, "the copy runs", 90, 0.5)
+    with s.ceph.frozen("mon"):
+        time.sleep(15)  # A measurement fails, which must not end the copy.
+    s.ceph.run("ceph", "osd", "pool", "set-quota", POOL, "max_bytes", ballast + (6 << 20))
+    s.fails("op", "wait", move["operation"], says="on the target has only")
+    expect(s.ceph.images() == ["ballast"], "the copy is removed")
+    s.runs_on(1)
 
 
 @case("ceph: a pool that hangs or is full is a finding and a clear error, and delays nothing else", lasts=110,
