@@ -11,29 +11,6 @@
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define SILENCE_MAX (120 * SECOND) /* Then the next operation gets the repository. */
 
-bool backup_takes_disk(const struct vm_need *need)
-{
-	return (vm_need_is_disk(need) || need->kind == NEED_POOL_VOLUME) &&
-	       vm_need_at_next_start(need) &&
-	       !(need->flags & (NEED_BACKING | NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)) &&
-	       strcmp(need->label, "filesystem") != 0 && strcmp(need->label, "memory") != 0;
-}
-
-bool backup_is_id(const char *text)
-{
-	return strlen(text) == BACKUP_ID_SIZE - 1 &&
-	       strspn(text, "0123456789abcdef") == strlen(text);
-}
-
-bool backup_list_has(const char *items, const char *item)
-{
-	for (struct bytes each; items != NULL && list_next(&items, &each);) {
-		if (each.size == strlen(item) && memcmp(each.data, item, each.size) == 0)
-			return true;
-	}
-	return false;
-}
-
 bool backup_call_plain(uint32_t program, const char *word, json_t *request,
                        const struct disk_list *disks, struct command_line *out)
 {

@@ -9,6 +9,7 @@ actions_sources += files(
   'repository.c',
   'restore_plan.c',
   'retention.c',
+  'selection.c',
   'verb_backup.c',
   'verb_backup_many.c',
   'verb_expire.c',

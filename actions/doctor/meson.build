@@ -2,6 +2,7 @@ actions_sources += files(
   'doctor.c',
   'doctor_auth.c',
   'doctor_clock.c',
+  'doctor_codes.c',
   'doctor_drbd.c',
   'doctor_rules.c',
   'doctor_storage.c',

@@ -18,6 +18,7 @@ actions_sources += files(
   'files_room.c',
   'lvm_calls.c',
   'lvm_report.c',
+  'lvm_tags.c',
   'open_backups.c',
   'storage_mark.c',
   'storage_reported.c',

@@ -50,17 +50,6 @@ static bool reports_all_volumes(const struct engine_view *view, node_id node,
 	return head != NULL && lvm_report_is_complete(head, listed);
 }
 
-bool lvm_tags_include(const char *tags, const char *tag)
-{
-	size_t prefix = strcmp(tag, LVM_ANY_OWN_TAG) == 0 ? strlen(tag) - 1 : SIZE_MAX;
-	for (struct bytes item; list_next(&tags, &item);) {
-		if (bytes_are(item, tag) ||
-		    (item.size > prefix && memcmp(item.data, tag, prefix) == 0))
-			return true;
-	}
-	return false;
-}
-
 bool logical_volume_is_absent(const struct engine_view *view, node_id node, const char *path,
                               const char *tag)
 {

@@ -156,6 +156,20 @@ def check_switches(build):
             for program in ("node/essaimd", "node/essaim") if switched(build, program)]
 
 
+def has_verbs(program):
+    return re.search(r" verbs$", subprocess.check_output(["nm", program], text=True), re.M)
+
+
+def check_helpers(build):
+    """Without link-time optimization, one call can bring in all verbs. The leak check then scans their buffers at
+    each exit of that helper, which slows the whole net suite."""
+    if not has_verbs(Path(build, "node/essaimd")):
+        return [] if "-flto" in Path(build, "build.ninja").read_text() else ["essaimd has no symbol `verbs`"]
+    programs = (Path(build, "node/hand", f"essaim-{name}") for name in ("virt", "copy", "backup", "virt-backup", "lxc"))
+    return [f"{program.name} links the table of verbs: move the function that it needs to a file without plans"
+            for program in programs if program.exists() and has_verbs(program)]
+
+
 # ---- every code of the doctor is made to happen ----
 
 def codes_of(table):
@@ -214,7 +228,7 @@ def main(root, build=None):
     libraries, wrong = check_symbols(build) if build else (0, [])
     includes, more = check_includes(root)
     codes, missing = check_codes(root)
-    more += missing + storage_types.check(Path(root)) + (check_switches(build) if build else [])
+    more += missing + storage_types.check(Path(root)) + (check_switches(build) + check_helpers(build) if build else [])
     for text in wrong + more:
         print(text)
     if not includes:

@@ -17,21 +17,6 @@
 #define REPORTED_WITHIN_S 300 /* Until then, a report of LVM may predate the snapshot. */
 #define ONE_FILE_WORD "missing-file"
 
-const char *revert_tag(const struct disk_list *revert, const struct disk_end *end)
-{
-	return end->kind == DISK_LVM && !revert->whole ? LVM_ANY_OWN_TAG : end->tag;
-}
-
-const char *kept_tag(const struct disk_list *record, uint32_t index)
-{
-	const struct disk_end *end = kept_end(record, index);
-	bool tagged = (end->kind == DISK_LVM || end->kind == DISK_POOLED) &&
-	              (is_snapshot(record) || end->volume[0] != '\0');
-	if (!tagged || end->tag[0] == '\0')
-		return "";
-	return record->reverts ? revert_tag(record, end) : end->tag;
-}
-
 static bool find_disk(const struct engine_view *view, const struct disk_list *record,
                       const char *path, uint32_t *index)
 {

@@ -158,9 +158,10 @@ static void write_data(struct pull *p, const struct extent *extent)
 	p->progress->advanced = true;
 }
 
+static struct image_window window; /* large, and used for the length of one call */
+
 static bool has_data(struct pull *p, const struct extent *extent)
 {
-	static struct image_window window;
 	return hash_matches(
 	    (struct bytes){image_read_back(&p->image, p->offset, extent->number, &window),
 	                   extent->number},
@@ -226,7 +227,6 @@ static bool follow(struct pull *p)
 
 static size_t read_piece(void *context, const void **out_data)
 {
-	static struct image_window window;
 	struct pull *p = context;
 	size_t size = smaller(p->list->stream_bytes - p->offset, IMAGE_WINDOW);
 	if (size > 0)
@@ -247,7 +247,6 @@ static void check_sha256(struct pull *p)
 
 static void report_format(const struct pull *p)
 {
-	static struct image_window window;
 	struct qcow2_header header;
 	size_t size = smaller(p->list->stream_bytes, IMAGE_WINDOW);
 	struct bytes start = {image_read_back(&p->image, 0, size, &window), size};
