@@ -78,6 +78,8 @@ JUDGE(drbd_copy_created);
 BUILD(drbd_start_copy);
 BUILD(drbd_first_sync);
 BUILD(drbd_open_new);
+/* The master watches the space, since the host that copies cannot measure its peer's pool. */
+bool drbd_targets_lack_space(CONTEXT, struct step_why *why);
 
 #define DRBD_SURVEY_STEP(at, judge)                                                                \
 	{                                                                                          \
@@ -92,8 +94,8 @@ BUILD(drbd_open_new);
 		.undo = {drbd_destroy, drbd_each_done}, .resumable = true, .timeout = LVM_TIMEOUT  \
 	}
 /* Undoing DRBD_CREATE_STEP also removes the effects of these. */
-#define DRBD_NEW_STEP_IF(when, title, at, build)                                                   \
-	DRBD_STEP(title, at, build, .check = (when), .harmless = true, .cancellable = true,        \
+#define DRBD_NEW_STEP_IF(when, title, at, ...)                                                     \
+	DRBD_STEP(title, at, __VA_ARGS__, .check = (when), .harmless = true, .cancellable = true,  \
 	          .timeout = DRBD_LONG_TIMEOUT)
 #define DRBD_NEW_STEP(title, at, build) DRBD_NEW_STEP_IF(drbd_build_planned, title, at, build)
 
@@ -101,7 +103,8 @@ BUILD(drbd_open_new);
 #define DRBD_BUILD_STEPS(first, second)                                                            \
 	DRBD_SURVEY_STEP(first, drbd_answered), DRBD_SURVEY_STEP(second, drbd_surveyed_last),      \
 	    DRBD_CREATE_STEP(first, drbd_builds_both),                                             \
-	    DRBD_NEW_STEP_IF(drbd_builds_both, "start DRBD", first, drbd_start_copy),              \
+	    DRBD_NEW_STEP_IF(drbd_builds_both, "start DRBD", first, drbd_start_copy,               \
+	                     .must_cancel = drbd_targets_lack_space),                              \
 	    DRBD_CREATE_STEP(second, drbd_build_planned),                                          \
 	    DRBD_NEW_STEP("synchronize the copies", second, drbd_first_sync)
 

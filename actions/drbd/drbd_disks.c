@@ -3,6 +3,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_targets.h"
+
 #define ROLES_KEPT "d.roles_kept"
 
 static struct disk_list list; /* large, and used for the length of one call */
@@ -42,11 +45,47 @@ int drbd_disks_plan(const struct plan_context *context, struct operation_plan *o
 	return drbd_build_plan(context, &mirror, out, why);
 }
 
+/* DRBD hides a source's holes from the inspection. A zvol's use is not reported, and counts as 0.
+ */
+static void count_only_data(CONTEXT, struct disk_copy *disk)
+{
+	char inspected[2];
+	struct drbd_row row;
+	struct disk_copy backing = {0};
+	if (!memo_get(context->memo, "disks", inspected, sizeof inspected) ||
+	    !drbd_of_path(context->view, disk->from.path, &row, NULL))
+		return;
+	int side = drbd_side_of(context->view, &row, list.source);
+	if (side < 0)
+		return;
+	disks_describe_source(context->view, list.source, row.copies[side].backing, &backing);
+	if (backing.data_bytes < disk->data_bytes)
+		disk->data_bytes = backing.data_bytes;
+}
+
+/* The plan had only estimates, and did not know whether the first sync writes every block. */
+static bool targets_fit(CONTEXT, struct step_why *why)
+{
+	const struct operation_row *row = context->operation;
+	bool synced = false;
+	for (uint32_t i = 0; i < row->target_count; i++)
+		synced = synced || drbd_answer_is(context->memo, row->targets[i], "zeroed", "no");
+	synced = synced && drbd_builds_both(context, why) == STEP_OK;
+	for (struct disk_copy *disk = list.disks; disk < list.disks + list.count; disk++) {
+		disk->filled = disk->filled || (synced && disk->to.kind == DISK_DEVICE);
+		count_only_data(context, disk);
+	}
+	if (disks_check_backing_pools(context->view, &list, NULL, why) == 0)
+		return true;
+	why->cause = CAUSE_NO_SPACE;
+	return false;
+}
+
 bool drbd_disks_reserve(CONTEXT, struct verb_changes *out, struct step_why *why)
 {
 	if (!drbd_build_due(context))
 		return true;
-	bool reserved = disks_of(context, &list);
+	bool reserved = disks_of(context, &list) && targets_fit(context, why);
 	for (uint32_t i = 0; reserved && i < list.count; i++) {
 		const struct disk_end *to = &list.disks[i].to;
 		uint64_t sectors = (list.disks[i].size_bytes + VOLUME_UNIT - 1) / VOLUME_UNIT;
@@ -55,6 +94,12 @@ bool drbd_disks_reserve(CONTEXT, struct verb_changes *out, struct step_why *why)
 			                               sectors * VOLUME_UNIT, out, why);
 	}
 	return reserved;
+}
+
+bool drbd_targets_lack_space(CONTEXT, struct step_why *why)
+{
+	return drbd_build_planned(context, why) == STEP_OK && disks_of(context, &list) &&
+	       disks_backing_pool_is_short(context->view, &list, why);
 }
 
 struct drbd_access drbd_disk_access(const struct engine_view *view, const char *storage,

@@ -57,6 +57,7 @@ struct slot {
 	instant propose_at;   /* not before */
 	instant dispatch_at;  /* boot; repeat then */
 	instant unanswered_since; /* the first dispatch of this leg after the last report; 0: none */
+	instant watch_at;         /* when the steps' must_cancel is asked again */
 	instant checked_until;    /* for how long the hosts' answers count */
 	uint32_t checked_attempt; /* of a workflow whose child waits for answers: 1, or 2 + the alternative node; else 0 */
 	bool look;            /* whether its target is a member still */

@@ -199,6 +199,8 @@ static void forward_done(struct engine *e, struct slot *slot, const struct leg *
 		propose_end(e, slot, OPERATION_FAILED, report->memo, why.text);
 	} else {
 		e->row.undoing = true;
+		slot->report.cause = why.cause;
+		e->row.cause = master_first_cause(e, slot);
 		say_more(e->row.text, sizeof(e->row.text), why.text);
 		propose_change(e, slot);
 	}
@@ -363,11 +365,11 @@ static void due_at_deadline(struct engine *e, const struct slot *slot)
 	       e->now.boot + (left < 10 * SECOND ? left : 10 * SECOND)); /* wall clocks are set */
 }
 
-static void cancel(struct engine *e, struct slot *slot)
+static void cancel(struct engine *e, struct slot *slot, const char *reason)
 {
 	e->row = slot->row;
 	e->row.state = OPERATION_CANCELLING;
-	const char *reason = slot->cancel ? slot->wish : "its deadline passed";
+	e->row.cause = master_first_cause(e, slot);
 	if (slot->verb->workflow) /* its text is a list of reasons */
 		say(e->row.text, sizeof(e->row.text), "%s\n%s", slot->row.text, reason);
 	else
@@ -451,6 +453,24 @@ static bool silence_decides(struct engine *e, struct slot *slot, const struct le
 	return true;
 }
 
+static bool must_cancel(struct engine *e, struct slot *slot, struct step_why *why)
+{
+	struct engine_report *report = &slot->report;
+	uint32_t present = report->progress.step;
+	if (slot->row.state != OPERATION_RUNNING || slot->watch_at > e->now.boot || !slot->reported ||
+	    report->progress.undoing || present > slot->verb->step_count ||
+	    !step_at(slot->verb, present)->cancellable || memo_is_committed(report->memo))
+		return false;
+	slot->watch_at = e->now.boot + SECOND;
+	struct step_context context = {e->settings.view, &slot->row, e->settings.self, e->now.wall, report->memo, 0, e->epoch, 0};
+	for (uint32_t i = 0; i < present; i++) {
+		const struct verb_step *step = step_at(slot->verb, i);
+		if (step->must_cancel && step->must_cancel(&context, why))
+			return true;
+	}
+	return false;
+}
+
 static void consider_running(struct engine *e, struct slot *slot)
 {
 	struct leg leg = leg_of(slot->verb, &slot->row);
@@ -464,7 +484,12 @@ static void consider_running(struct engine *e, struct slot *slot)
 		return;
 	bool stops = (slot->cancel || past_deadline(e, slot)) && !slot->row.undoing;
 	if (slot->row.state == OPERATION_RUNNING && stops) {
-		cancel(e, slot);
+		cancel(e, slot, slot->cancel ? slot->wish : "its deadline passed");
+		return;
+	}
+	if (must_cancel(e, slot, &why)) {
+		slot->report.cause = why.cause;
+		cancel(e, slot, why.text);
 		return;
 	}
 	if (slot->verb->workflow) {

@@ -238,6 +238,8 @@ struct verb_step {
 	bool resumable;
 	bool optional; /* a failure is reported, and the operation goes on. So it does if a cancel interrupts a resumable one */
 	bool pivot;    /* step_commit is called once it is done or skipped */
+	/* At the master, each second while a later step can be cancelled. True cancels the operation, for the reason in `why`. */
+	bool (*must_cancel)(const struct step_context *context, struct step_why *why);
 };
 
 /* ---- the verb ---- */

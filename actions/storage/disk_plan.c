@@ -5,6 +5,7 @@
 
 #include "actions/engine/preflight.h"
 #include "actions/storage/disk_kept.h"
+#include "actions/storage/disk_targets.h"
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_names.h"
@@ -16,7 +17,6 @@
 #define COPY_TEXT(field, text) say(field, sizeof(field), "%s", text)
 
 #define RATE_MIN ((uint64_t)64 * 1024) /* one message every four seconds */
-#define STACK_TARGET_LEVEL 7
 #define NAME_ATTEMPTS 20
 #define RATE_MAX ((uint64_t)1 << 40)
 #define RETRY_DEFAULT (600 * SECOND) /* a server's reboot */
@@ -169,101 +169,6 @@ static int place_on_storage(const struct engine_view *view, const struct disk_re
 		to->volume[0] = '\0';
 	}
 	return 0;
-}
-
-/* An undeclared volume group is checked like a declared one. False: only a step can look there. */
-static bool storage_to_check(const struct engine_view *view, const struct disk_end *to,
-                             struct storage_row *out)
-{
-	struct lvm_name name;
-	if (to->kind != DISK_DEVICE && to->storage[0] != '\0')
-		return storage_find(view, to->storage, out, NULL);
-	if (to->kind != DISK_LVM || !lvm_name_from_path(to->path, &name))
-		return false;
-	*out = storage_of_group(name.group, to->pool);
-	return true;
-}
-
-json_t *disks_space(const struct engine_view *view, const struct disk_list *list)
-{
-	char key[DISK_PATH_SIZE];
-	struct storage_row storage;
-	json_t *space = json_object();
-	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
-		const char *path = disk->to.path;
-		if (disk->shares || disk->adopts)
-			continue;
-		if (storage_to_check(view, &disk->to, &storage))
-			COPY_TEXT(key, storage.name);
-		else if (disk->to.kind == DISK_FILE)
-			say(key, sizeof key, "%.*s", (int)(strrchr(path, '/') - path) + 1, path);
-		else
-			continue;
-		uint64_t bytes =
-		    disk_is_thin(disk) && !disk->filled ? disk->data_bytes : disk->size_bytes;
-		json_int_t before = json_integer_value(json_object_get(space, key));
-		json_object_set_new(space, key, json_integer(before + (json_int_t)bytes));
-	}
-	return space;
-}
-
-static int check_space(const struct engine_view *view, const struct disk_list *list,
-                       const json_t *promised, const struct volume_place *place,
-                       const struct storage_seen *seen, struct step_why *why)
-{
-	char texts[3][SIZE_SAID], others[64] = "";
-	const char *name = place->storage.name;
-	json_t *space = disks_space(view, list);
-	uint64_t needed = (uint64_t)json_integer_value(json_object_get(space, name));
-	uint64_t before = (uint64_t)json_integer_value(json_object_get(promised, name));
-	uint64_t headroom = storage_is_thick(&place->storage) ? 0 : disks_headroom(seen->size);
-	json_decref(space);
-	if (before <= seen->free && needed + headroom <= seen->free - before)
-		return 0;
-	if (before > 0)
-		say(others, sizeof others, ", besides %s for the machines before it",
-		    size_say(before, true, texts[2]));
-	else if (needed <= seen->free)
-		say(others, sizeof others, ", besides %s that must stay free",
-		    size_say(headroom, true, texts[2]));
-	return REFUSE(-ENOSPC, "'%s' on '%s' has %s free, and %s are needed%s: " DISKS_SPACE_ADVICE,
-	              name, place->node.name, size_say(seen->free, false, texts[0]),
-	              size_say(needed, true, texts[1]), others);
-}
-
-static int check_target(const struct engine_view *view, const struct disk_list *list,
-                        const json_t *promised, const struct disk_end *to, struct step_why *why)
-{
-	struct volume_place place = {.volume.node = to->shared ? 0 : list->target};
-	const struct storage_row *storage = &place.storage;
-	const char *node = place.node.name;
-	view_member_by_id(view, list->target, &place.node);
-	if (to->storage[0] != '\0' && storage_find(view, to->storage, &place.storage, NULL) &&
-	    !storage_on(storage, list->target))
-		return REFUSE(-ENOENT,
-		              "the storage '%s' is not on '%s': choose one of essaim storage list "
-		              "--node %s with --storage",
-		              storage->name, node, node);
-	int status = to->volume[0] != '\0' ? volume_name_free(view, &place, to->volume, why) : 0;
-	if (status < 0 || !storage_to_check(view, to, &place.storage))
-		return status;
-	status = volume_stack_writable(view, &place, why);
-	if (status < 0)
-		return status;
-	struct storage_seen seen = storage_reported(view, list->target, storage);
-	/* A busy LVM delays its report. The step waits for that of a shared group. */
-	if (seen.state == STORAGE_UNSEEN && storage_has(storage, CAPABILITY_LOGICAL) &&
-	    (!storage->shared || view_level(view) >= STACK_TARGET_LEVEL))
-		return 0;
-	if (seen.state == STORAGE_UNSEEN && storage_is_pooled(storage))
-		return 0; /* The step waits, as for a storage that was just added. */
-	if (seen.state != STORAGE_FINE || seen.why[0] != '\0')
-		return REFUSE(-ENOENT,
-		              "'%s' cannot be used on '%s' (%s): essaim storage list --node %s",
-		              storage->name, node, seen.why, node);
-	return kept_return_needs_no_space(list)
-	           ? 0
-	           : check_space(view, list, promised, &place, &seen, why);
 }
 
 static int read_format(const char *format, const char *path, bool *out_qcow2, struct step_why *why)
@@ -502,15 +407,6 @@ bool disks_lock_groups(const struct disk_list *list, bool targets, struct lock_l
 			return false;
 	}
 	return true;
-}
-
-int disks_check_targets(const struct engine_view *view, const struct disk_list *list,
-                        const json_t *promised, struct step_why *why)
-{
-	int status = 0;
-	for (uint32_t i = 0; status == 0 && i < list->count; i++)
-		status = check_target(view, list, promised, &list->disks[i].to, why);
-	return status;
 }
 
 int disks_plan(const struct plan_context *context, struct disk_list *list,

@@ -43,17 +43,6 @@ int disks_adopt(const struct engine_view *view, struct disk_list *list, const ch
  * that is free. */
 int disks_add_free(const struct plan_context *context, struct disk_list *list,
                    const struct disk_request *request, struct step_why *why);
-/*
- * The space that the targets take, as a new JSON object from storages to bytes. A file outside of
- * the declared storages counts for its folder, whose name begins with '/'.
- */
-json_t *disks_space(const struct engine_view *view, const struct disk_list *list);
-/*
- * By the target's report: are the storages in order, with free names and enough space? `promised`
- * is the space that other copies are about to take, or NULL.
- */
-int disks_check_targets(const struct engine_view *view, const struct disk_list *list,
-                        const json_t *promised, struct step_why *why);
 /* Checks the space, adds the locks, and writes the list and a NUL to the plan's blob. */
 int disks_plan(const struct plan_context *context, struct disk_list *list,
                struct operation_plan *out, struct step_why *why);

@@ -5,6 +5,7 @@ actions_sources += files(
   'disk_list.c',
   'disk_plan.c',
   'disk_steps.c',
+  'disk_targets.c',
   'drivers/dir.c',
   'drivers/drbd.c',
   'drivers/drbd_lvm.c',

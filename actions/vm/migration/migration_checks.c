@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_targets.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/vm_disks.h"

@@ -4,6 +4,7 @@
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_rows.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_targets.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/vm/replicas/vm_replicas.h"

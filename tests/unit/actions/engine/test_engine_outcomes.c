@@ -270,6 +270,34 @@ static void a_verb_may_decide_for_a_silent_target(void **state)
 	}
 }
 
+static bool pool_is_short;
+
+static bool lacks_space(const struct step_context *context, struct step_why *why)
+{
+	verdict_why(why, STEP_FAILED, "no space");
+	return pool_is_short;
+}
+
+static void an_earlier_step_may_cancel_the_operation(void **state)
+{
+	FOR_VARIANTS("short enough not-earlier uncancellable committed undoing")
+	{
+		begin();
+		make_steps[is("not-earlier") ? 2 : 1].must_cancel = lacks_space;
+		make_steps[2].cancellable = !is("uncancellable");
+		pool_is_short = false;
+		run_to_last_leg();
+		struct engine_message m = reply(LEG_RUNNING, is("committed") ? COMMITTED : "", "");
+		m.report.progress.step = LAST_LEG;
+		m.report.progress.undoing = is("undoing");
+		step_message(m);
+		pool_is_short = !is("enough");
+		alone_pass(a, 2 * SECOND);
+		assert_only_in("short", dispatched()->state == OPERATION_CANCELLING);
+		assert_string_equal(dispatched()->text, is("short") ? "no space" : "");
+	}
+}
+
 static bool safe;
 
 static bool may_abandon(const struct operation_row *row, struct step_why *why)
@@ -334,6 +362,7 @@ int main(void)
 	    cmocka_unit_test(the_rows_of_a_verb_change_with_the_outcome),
 	    cmocka_unit_test(an_outcome_has_an_end_time_even_if_the_clock_is_unset),
 	    cmocka_unit_test(a_verb_may_decide_for_a_silent_target),
+	    cmocka_unit_test(an_earlier_step_may_cancel_the_operation),
 	    cmocka_unit_test(a_verb_may_refuse_to_be_abandoned),
 	    cmocka_unit_test(requests_to_stop_are_kept_until_they_can_be_committed),
 	};

@@ -10,6 +10,7 @@
 
 #include "proto/text/arguments.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_targets.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
 #include "actions/verbs.h"
