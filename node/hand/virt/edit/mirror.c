@@ -103,12 +103,15 @@ static int await_copies(virDomainPtr domain, const struct disk_changes *disks,
 {
 	struct counts counts;
 	int code = VIRT_DONE;
+	int64_t ready_ms = INT64_MAX;
 	for (; code == VIRT_DONE; usleep(POLL_MICROSECONDS)) {
 		if (!count(domain, disks, &counts))
 			return virt_failed();
 		if (counts.copying < disks->count)
 			return refuse_ended();
-		if (counts.ready == disks->count)
+		if (counts.ready == disks->count && ready_ms == INT64_MAX)
+			ready_ms = monotonic_ms();
+		if (space->covered_ms >= ready_ms) /* The last data may have been in the cache. */
 			break;
 		print_progress(domain, disks);
 		code = space_watch_poll(space);

@@ -13,6 +13,7 @@
 
 #define QUICK_MS 400 /* A slower measurement starts programs, and is followed by a pause. */
 #define PAUSE_MS 1000
+#define EXIT_WAIT_MS 30000 /* A child that flushes a hanging disk cannot be killed. */
 /* An election of Ceph's monitors must not discard a long copy. */
 #define UNMEASURED_MAX_MS 120000
 
@@ -56,8 +57,10 @@ int space_watch_poll(struct space_watch *watch)
 		read_reason(watch);
 		if (WIFEXITED(status) && WEXITSTATUS(status) == CAUSE_EXIT(CAUSE_NO_SPACE))
 			return virt_fail(VIRT_REFUSED, "%s", watch->reason);
-		if (status == 0)
+		if (status == 0) {
 			watch->measured_ms = now;
+			watch->covered_ms = watch->started_ms;
+		}
 		if (status != 0 || now - watch->started_ms > QUICK_MS)
 			watch->next_ms = now + PAUSE_MS;
 	}
@@ -75,8 +78,11 @@ int space_watch_poll(struct space_watch *watch)
 /* It waits, because the child may have a target open that is about to be removed. */
 void space_watch_end(struct space_watch *watch)
 {
-	if (watch->child > 0 && kill(watch->child, SIGKILL) == 0)
-		child_wait(watch->child);
+	int64_t until = monotonic_ms() + EXIT_WAIT_MS;
+	if (watch->child > 0 && kill(watch->child, SIGKILL) == 0) {
+		while (waitpid(watch->child, NULL, WNOHANG) == 0 && monotonic_ms() < until)
+			usleep(10000);
+	}
 	close(watch->list);
 	close(watch->errors);
 }

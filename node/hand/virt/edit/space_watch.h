@@ -13,7 +13,8 @@ struct space_watch {
 	int list, errors; /* the child's stdin and stderr */
 	pid_t child;      /* -1: none is running */
 	int64_t started_ms, next_ms, measured_ms;
-	char reason[1024]; /* why the last measurement failed */
+	int64_t covered_ms; /* when the last successful measurement began */
+	char reason[1024];  /* why the last measurement failed */
 };
 
 /* Reads the list of disks from stdin. Call space_watch_end even if it fails. */
