@@ -3,7 +3,7 @@
 Foreground jobs depend on real time (daemons, terminals, emulated machines). Background jobs only compute and run at
 the lowest priority. Each kind has one slot per core. Jobs stay in our session, because Linux may schedule each
 session as a group, and a low priority would then have no effect. A background job may get no CPU while a
-foreground job runs, so that time does not count towards its limit.
+foreground job runs, so that time does not count towards its limit, and it must set no time limits of its own.
 """
 import contextlib
 import os

@@ -77,12 +77,13 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
 
 test('no code matches our own sentences', python, suite: 'purity', args: [files('purity/sentences.py'), root])
 test('the walk covers the command table, and its scripts shrink', python, suite: 'purity', args: files('walk/selftest.py'))
-test('a short random walk, and the scripts of the faults that walks have found', python, suite: 'walk', env: in_build,
-  args: [files('walk/run.py'), meson.current_source_dir() / 'walk/fixed', '--commands=150', '--containers=80', '--seed=1'],
-  depends: [essaimd, essaim, essaim_virt, hand_held],
-  is_parallel: false, timeout: 1800)
+foreach name, words : {'a short random walk': ['--commands=150', '--containers=80', '--seed=1'],
+                       'the scripts of the faults that walks have found': meson.current_source_dir() / 'walk/fixed'}
+  test(name, python, suite: 'walk', env: in_build, args: [files('walk/run.py'), words],
+    depends: [essaimd, essaim, essaim_virt, hand_held], is_parallel: false, timeout: 1800)
+endforeach
 
-# Builds the sources again, as a package of Debian's. It gets little CPU time until the net suite ends.
+# Builds the sources again, as a package of Debian's.
 test('the packages build, are clean and work', python, suite: 'package',
   args: files('package/run.py'), is_parallel: false, timeout: 4800)
 

@@ -24,7 +24,7 @@ SUITES = {  # name: the build that it runs in, if any. Jobs start in this order.
     "net": "sanitized", "lab": "optimized", "sweep": "sanitized", "model": None, "package": None, "lint": "sanitized",
     "sim": "optimized", "walk": "optimized",
 }
-BACKGROUND = {"sweep", "model", "package", "sim", "lint"}
+BACKGROUND = {"sweep", "model", "sim", "lint"}
 QUICK = ["golden", "plays", "unit", "fuzz", "purity"]
 BASIC = [*QUICK, "sweep", "net"]
 NOT_IN_BASIC = ("most tests with real daemons (guests, storage, backups, upgrades, the web interface),\n"
@@ -65,7 +65,7 @@ def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
     log = LOGS / (re.sub(r"\W+", "-", f"{suite} {test['name']}") + ".log")
     job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"],
               FOLDERS[SUITES[suite] or "optimized"], background=suite in BACKGROUND,
-              exclusive=suite in ("net", "lab", "walk"))
+              exclusive=suite in ("net", "lab", "package"))
     if asked.basic:
         job.command += ["--basic"] * (suite == "net")
     if asked.long:
@@ -101,7 +101,7 @@ def plan(suites: list[str], asked: argparse.Namespace) -> list[Job]:
             sys.exit(f"no test is registered in the suite {suite}\n0 passed, 1 failed, 0 skipped")
         for job in own:
             job.needs = [builds[kind]] if kind else []
-        jobs += own
+        jobs += own[:1] if asked.walk and suite == "walk" else own
     return jobs
 
 

@@ -34,7 +34,7 @@ def line(begin, end, kind, node, group, strength):
 
 def run(binary, path, nodes, seconds, seed, kinds, faults):
     path.write_text(f"nodes {nodes}\nduration {seconds}s\nseed {seed}\nkinds {kinds}\n" + "".join(faults))
-    done = subprocess.run([binary, "run", "--faults", str(path)], capture_output=True, text=True, timeout=300)
+    done = subprocess.run([binary, "run", "--faults", str(path)], capture_output=True, text=True)
     return done.returncode, json.loads(done.stdout) if done.stdout else {}
 
 

@@ -111,8 +111,7 @@ def main():
         with tempfile.NamedTemporaryFile("w", suffix=".play") as file:
             file.write(text)
             file.flush()
-            done = subprocess.run([options.binary, "play", "--rewrite", file.name], capture_output=True, text=True,
-                                  timeout=600)
+            done = subprocess.run([options.binary, "play", "--rewrite", file.name], capture_output=True, text=True)
         if done.returncode:
             failed += 1
             print(f"not ok seed {seed}: {done.stdout}{done.stderr}{'; '.join(text.splitlines())}")

@@ -26,7 +26,7 @@ def test(name, good, why=""):
 
 
 def ops(*words):
-    done = subprocess.run([sys.argv[1], "ops", *words], capture_output=True, text=True, timeout=1200)
+    done = subprocess.run([sys.argv[1], "ops", *words], capture_output=True, text=True)
     return done.returncode, [json.loads(line) for line in done.stdout.splitlines()], done.stderr
 
 
@@ -77,7 +77,7 @@ def check_fencing():
 
 
 def check_weakened():
-    listed = subprocess.run([sys.argv[1], "ops", "list"], capture_output=True, text=True, timeout=60).stdout
+    listed = subprocess.run([sys.argv[1], "ops", "list"], capture_output=True, text=True).stdout
     names = [name for name, of, *_ in map(str.split, listed.splitlines()) if of == "engine"]
     test("there are rules to switch off", len(names) >= 10)
     for name in names:

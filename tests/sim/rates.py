@@ -13,7 +13,7 @@ LONG = "ESSAIM_SWEEP_SECONDS" in os.environ
 
 
 def run(seed, *options):
-    done = subprocess.run([sys.argv[1], "run", "--seed", str(seed), *options], stdout=subprocess.PIPE, timeout=600)
+    done = subprocess.run([sys.argv[1], "run", "--seed", str(seed), *options], stdout=subprocess.PIPE)
     return json.loads(done.stdout)
 
 

@@ -33,7 +33,7 @@ def stored(binary, path):
         if line.startswith("faults "):
             _, name, why = line.split(maxsplit=2)
             runs = [subprocess.run([binary, "run", "--faults", str(path.with_name("faults") / name)],
-                                   capture_output=True, text=True, timeout=600) for _ in range(2)]
+                                   capture_output=True, text=True) for _ in range(2)]
             hashes = {json.loads(done.stdout)["trace_hash"] for done in runs if done.stdout.strip()}
             wrong = next((done.stdout + done.stderr for done in runs if done.returncode), None)
             yield f"{name} ({why})", wrong or (None if len(hashes) == 1 else f"two runs differ: {hashes}")
@@ -41,7 +41,7 @@ def stored(binary, path):
         nodes, duration, seed, why = line.split(maxsplit=3)
         done = subprocess.run(
             [binary, "sweep", "--seeds", f"{seed}..{seed}", "--nodes", nodes, "--duration",
-             duration, "--twice", "--jobs", "1", "--without", LATER], capture_output=True, text=True, timeout=1800)
+             duration, "--twice", "--jobs", "1", "--without", LATER], capture_output=True, text=True)
         yield f"seed {seed}, {nodes} nodes ({why})", done.stderr if done.returncode else None
 
 
@@ -55,14 +55,14 @@ def accidents(binary, path, long):
             continue
         silent = ["--no-facts"] * (int(nodes) >= 1000)  # what a thousand say of themselves costs minutes
         done = subprocess.run([binary, "run", "--accident", name, "--nodes", nodes, "--duration", duration, "--seed",
-                               seed, *silent], capture_output=True, text=True, timeout=600)
+                               seed, *silent], capture_output=True, text=True)
         yield f"a swarm of {nodes} lives through '{name}'", done.stdout or done.stderr if done.returncode else None
 
 
 def facts_agree(binary):
     """None, or what went wrong: each says five things of itself, and all must come to hold the same."""
     done = subprocess.run([binary, "run", "--membership", "--nodes", "200", "--duration", "90s", "--seed", "1"],
-                          capture_output=True, text=True, timeout=600)
+                          capture_output=True, text=True)
     agreed = done.returncode == 0 and json.loads(done.stdout)["facts_agree_s"]
     return None if agreed else done.stdout or done.stderr
 
@@ -76,7 +76,7 @@ def situations(binary, path):
         nodes, duration, first, last, *options = line.split()
         done = subprocess.run(
             [binary, "sweep", "--seeds", f"{first}..{last}", "--nodes", nodes, "--duration", duration,
-             "--keep-going", *options], capture_output=True, text=True, timeout=3600)
+             "--keep-going", *options], capture_output=True, text=True)
         yield f"sweep of seeds {first}..{last}, {nodes} nodes, for the situations", done.returncode == 0, done.stderr
         summary = json.loads(done.stdout or "{}")
         met.update(summary.get("situations", {}))
@@ -93,7 +93,7 @@ def situations(binary, path):
 def beyond(binary):
     """None, or what went wrong in runs whose clocks break the assumption."""
     done = subprocess.run([binary, "sweep", "--seeds", f"1..{BEYOND}", "--nodes", "5", "--duration", "300s", "--beyond"],
-                          capture_output=True, text=True, timeout=1800)
+                          capture_output=True, text=True)
     summary = json.loads(done.stdout) if done.stdout.strip() else {}
     good = done.returncode == 0 and summary["violations"] == 0 and summary["expected_overlaps"] > 0
     return None if good else done.stderr + done.stdout[:600]
@@ -102,7 +102,7 @@ def beyond(binary):
 def failovers(binary):
     """None, or what went wrong where masters are lost in every way, and nothing else is."""
     done = subprocess.run([binary, "sweep", "--seeds", f"1..{FAILOVERS}", "--nodes", "5", "--duration", "600s",
-                           "--kinds", LOSING, "--keep-going"], capture_output=True, text=True, timeout=1800)
+                           "--kinds", LOSING, "--keep-going"], capture_output=True, text=True)
     summary = json.loads(done.stdout) if done.stdout.strip() else {}
     judged = summary.get("situations", {}).get("a fail-over with no other fault near it was timed", 0)
     return None if done.returncode == 0 and judged >= FAILOVERS // 2 else done.stderr + f"{judged} were judged"
@@ -112,7 +112,7 @@ def notices_missing_failover(binary):
     """None, or the five consecutive seeds that all pass although no machine fails over."""
     for first in range(1, 21, 5):
         done = subprocess.run([binary, "sweep", "--seeds", f"{first}..{first + 4}", "--nodes", "5", "--duration", "600s",
-                               "--weaken", "ha-failover"], capture_output=True, text=True, timeout=1800)
+                               "--weaken", "ha-failover"], capture_output=True, text=True)
         if not re.search(r"availability:|protection:", done.stdout + done.stderr):
             return f"seeds {first}..{first + 4}: {done.stderr}"
     return None
@@ -120,7 +120,7 @@ def notices_missing_failover(binary):
 
 def notices_harm_after_a_move(binary):
     done = subprocess.run([binary, "sweep", "--seeds", "1..60", "--nodes", "5", "--duration", "600s",
-                           "--weaken", "host-guard", "--stored", "/dev/null"], capture_output=True, text=True, timeout=1800)
+                           "--weaken", "host-guard", "--stored", "/dev/null"], capture_output=True, text=True)
     return None if re.search(r"seed \d+ at .* harm:", done.stderr) else f"no seed fails: {done.stderr}"
 
 

@@ -23,7 +23,7 @@ passed = failed = 0
 
 
 def call(*arguments):
-    return subprocess.run([str(a) for a in arguments], capture_output=True, text=True, timeout=300)
+    return subprocess.run([str(a) for a in arguments], capture_output=True, text=True)
 
 
 def test(name, good, why=""):
@@ -148,11 +148,11 @@ def names_its_files(binary, rule, folder):
     """Without names the list and the play are written where one is; the command that is told can be used."""
     binary = pathlib.Path(binary).resolve()
     done = subprocess.run([binary, "shrink", "--faults", f"{rule}.faults", "--weaken", rule, "--budget", "1s"],
-                          capture_output=True, text=True, timeout=300, cwd=folder)
+                          capture_output=True, text=True, cwd=folder)
     told = re.search(r"^replay: essaim-sim (run --faults (shrunk-\d+)\.faults .*)$", done.stdout, re.M)
     if done.returncode or not told:
         return done.stdout + done.stderr
-    again = subprocess.run([binary, *told.group(1).split()], capture_output=True, text=True, timeout=300, cwd=folder)
+    again = subprocess.run([binary, *told.group(1).split()], capture_output=True, text=True, cwd=folder)
     played = call(binary, "play", "--weaken", rule, folder / f"{told.group(2)}.play").stderr
     good = again.returncode == 1 and "violation: " in played
     return None if good else f"the command ends with {again.returncode}, the play says: {played}"

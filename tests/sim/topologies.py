@@ -18,7 +18,7 @@ THREE = "[room east]\nnodes = pve1\n[room west]\nnodes = pve2\n[room office]\nwi
 
 
 def sim(*words, code=0, text=None):
-    done = subprocess.run([BINARY, *words], input=text, capture_output=True, text=True, timeout=600)
+    done = subprocess.run([BINARY, *words], input=text, capture_output=True, text=True)
     assert done.returncode == code, f"{words}: exit {done.returncode}\n{done.stdout[-1500:]}{done.stderr}"
     return done
 

@@ -44,7 +44,7 @@ def main() -> int:
     results = []
     for nodes, restored, seizer in cases():
         done = subprocess.run([sys.argv[1], "play", "-"], input="\n".join(play(nodes, restored, seizer)) + "\n",
-                              capture_output=True, text=True, timeout=120)
+                              capture_output=True, text=True)
         results.append(done.returncode == 0)
         name = f"{len(nodes)} nodes, {', '.join(restored)} restored, {seizer} seizes"
         print(f"ok {name}" if results[-1] else f"not ok {name}: {done.stderr.strip()}")

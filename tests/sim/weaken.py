@@ -35,7 +35,7 @@ def call(arguments):
 
 @functools.cache
 def run_once(command):
-    return subprocess.run(command, capture_output=True, text=True, timeout=900)
+    return subprocess.run(command, capture_output=True, text=True)
 
 
 def rules_of(binary):
