@@ -103,7 +103,7 @@ def replay(c, row):
     return max(at for at in times if at) - begun if wrote else None
 
 
-@case("topology: five rows of the simulator's check have the same outcome on real daemons", lasts=35)
+@case("topology: five rows of the simulator's check have the same outcome on real daemons", lasts=35, long=True)
 def predictions_hold(clusters):
     c = new(clusters, 5).start().form(witnesses=(5,))
     for row in predict(c):

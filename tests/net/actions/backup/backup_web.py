@@ -14,7 +14,7 @@ HOLD_PASSWORD = """const usual = window.fetch, held = new Promise((resolve) => w
 window.fetch = (...all) => String(all[0]).includes("/password") ? held.then(() => usual(...all)) : usual(...all);"""
 
 
-@case("backup: the browser adds a repository, backs up, restores a copy and in place", lasts=60)
+@case("backup: the browser adds a repository, backs up, restores a copy and in place", lasts=60, long=True)
 def in_the_browser(clusters: list[Any]) -> None:
     v = Vault(clusters)
     s, data = v.s, os.urandom(MIB)

@@ -210,7 +210,8 @@ def shown_unknown(c, fact, words):
     expect(words in text and "unknown since 2" in text, text)
 
 
-@case("a resolver that crashes, babbles, floods or hangs makes no false verdict, and nothing waits for it", lasts=95)
+@case("a resolver that crashes, babbles, floods or hangs makes no false verdict, and nothing waits for it", lasts=95,
+      long=True)
 def bad_resolver(clusters):
     c = swarm(clusters, 2)
     false = {"NAME_UNKNOWN", "NAME_MISMATCH", "NAME_TWICE", "UNREACHABLE", "VOTER_LOST"}

@@ -138,7 +138,8 @@ def mailed(clusters):
     expect([mail["Subject"] for mail in mails()[1:]] == ["essaim closed: JOB_FAILED backup"], received(c))
 
 
-@case("jobs: each finding is posted once and in order, although the receiver and then the sender fail", lasts=60)
+@case("jobs: each finding is posted once and in order, although the receiver and then the sender fail", lasts=60,
+      long=True)
 def posted(clusters):
     c, environment = prepare(clusters, 3)
     config = "url = http://127.0.0.1:8080/"

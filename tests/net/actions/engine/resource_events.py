@@ -47,7 +47,8 @@ def burst(c):
     expect([e["name"] for e in handled(c, 3, "user")] == ["first", "second", "third"], handled(c, 3, "user"))
 
 
-@case("resource events: operations, machines and volumes are announced once, and a burst costs no user event", lasts=70)
+@case("resource events: operations, machines and volumes are announced once, and a burst costs no user event", lasts=70,
+      long=True)
 def resources(clusters):
     h = Hosts(clusters, 3, 2)
     c = h.c

@@ -224,7 +224,7 @@ esac
 """
 
 
-@case("storages: a ZFS pool is what zpool says of it, and one that is not there is found", lasts=90)
+@case("storages: a ZFS pool is what zpool says of it, and one that is not there is found", lasts=90, long=True)
 def zfs_pool(clusters):
     c = new(clusters, 3)
     tools, pool = os.path.join(c.folder, "sbin"), os.path.join(c.folder, "pool")

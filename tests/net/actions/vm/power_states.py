@@ -76,7 +76,7 @@ class Guest:
             wait_for(lambda: self.read().boots > boots, "it boots again", 60)
 
 
-@case("power: each verb and its dry run in each of libvirt's states", lasts=60)
+@case("power: each verb and its dry run in each of libvirt's states", lasts=60, long=True)
 def verbs(clusters: list[Any]) -> None:
     s = site(clusters)
     guest = Guest(s, s.h.shared)

@@ -257,7 +257,8 @@ def in_order(clusters):
     expect(all(a["ended"] <= b["asked"] for a, b in zip(starts, starts[1:])), f"each after the one before: {starts}")
 
 
-@case("vms: one is made with its disk from a node without libvirt, gets another name, and starts in its order", lasts=50)
+@case("vms: one is made with its disk from a node without libvirt, gets another name, and starts in its order", lasts=50,
+      long=True)
 def made(clusters):
     h = Hosts(clusters, 3, 1)
     c = h.c
@@ -304,7 +305,8 @@ def made(clusters):
     expect((row["order"], row["autostart"]) == (7, True), f"{row}")
 
 
-@case("vms: memory and processors are set from any node, and a guest has them from its next start on", lasts=40)
+@case("vms: memory and processors are set from any node, and a guest has them from its next start on", lasts=40,
+      long=True)
 def resized(clusters):
     h = Hosts(clusters, 3, 1, emulated=True)
     c = h.c
@@ -341,7 +343,8 @@ def resized(clusters):
     c.refused(3, "vm", "set", "web", "--memory", "1G", says=["it has NUMA cells", "on n1: virsh edit web", "essaim vm adopt web"])
 
 
-@case("vms: why one is locked, is off or cannot be started is said, and a dry run asks its own node", lasts=40)
+@case("vms: why one is locked, is off or cannot be started is said, and a dry run asks its own node", lasts=40,
+      long=True)
 def reasons(clusters):
     h = Hosts(clusters, 3, 1)
     c = h.c
@@ -523,7 +526,8 @@ def evacuated(clusters):
     expect((h[1].running(), h[2].running()) == ({"web", "db"}, set()), "and are back on n1")
 
 
-@case("vms: a host is emptied to those that have its machines' bridges, or it is said first that none has", lasts=50)
+@case("vms: a host is emptied to those that have its machines' bridges, or it is said first that none has", lasts=50,
+      long=True)
 def bridges(clusters):
     h = Hosts(clusters, 3, 3)
     c = h.c
@@ -646,7 +650,7 @@ def libvirt_hangs(clusters):
     expect(h[1].running() == {"web"}, f"nothing of that start was left: {text}")
 
 
-@case("vms: a guest that is asked to shut down while it boots is asked again, and then obeys", lasts=40)
+@case("vms: a guest that is asked to shut down while it boots is asked again, and then obeys", lasts=40, long=True)
 def booting(clusters):
     h = Hosts(clusters, 3, 1, emulated=True)
     essaim(h, 3, "define", h.definition("web"), "--node", "n1")
@@ -766,7 +770,8 @@ def console(clusters):
     expect(screen.child.wait(20) == 0, "and the screen is closed")
 
 
-@case("vms: a console is closed when nothing was said for as long as is set, and one of a machine that moves with a sentence", lasts=60)
+@case("vms: a console is closed when nothing was said for as long as is set, and one of a machine that moves with a sentence", lasts=60,
+      long=True)
 def console_ends(clusters):
     h = Hosts(clusters, 3, 2, emulated=True)
     c = h.c

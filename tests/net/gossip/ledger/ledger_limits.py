@@ -108,7 +108,8 @@ def crashed_store(clusters):
     expect(len(node.ask("kv list", {"prefix": "app/"})) > 6000, "the keys are there")
 
 
-@case("limits: 100,000 small keys are listed, reach a new member, and survive a restart and a restore", lasts=150)
+@case("limits: 100,000 small keys are listed, reach a new member, and survive a restart and a restore", lasts=150,
+      long=True)
 def many_keys(clusters):
     c = new(clusters, 3).start()
     others = {i: c.nodes.pop(i) for i in (2, 3)}

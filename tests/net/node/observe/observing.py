@@ -244,7 +244,7 @@ def clock_two(clusters):
         c.found(i, "CLOCK_OFFSET", "n2")
 
 
-@case("a name server that dies, that is slow and that lies is found as what it is", lasts=65)
+@case("a name server that dies, that is slow and that lies is found as what it is", lasts=65, long=True)
 def dns(clusters):
     c = swarm(clusters, 2)
     c.dns.say({"n1": c.network.ip(1), "n2": AWAY})

@@ -116,7 +116,7 @@ def upload(s: Any, admin: Client) -> None:
 
 
 @case("web guests: an operator's tag, consoles that are taken over or revoked, a resumed upload, usage history",
-      lasts=50)
+      lasts=50, long=True)
 def guests(clusters: list[Any]) -> None:
     s = site(clusters)
     s.create(FOLDER, more=SCREEN)

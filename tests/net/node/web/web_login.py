@@ -248,7 +248,7 @@ def totp(clusters: list[Any]) -> None:
     expect(Client(web).log_in("ops", PASSWORD)("GET /v1/session")["totp"] == "required", "the user can enrol again")
 
 
-@case("in the web interface, an admin scans the QR code, logs in with a code, and resets TOTP", lasts=35)
+@case("in the web interface, an admin scans the QR code, logs in with a code, and resets TOTP", lasts=35, long=True)
 def in_the_browser(clusters: list[Any]) -> None:
     site = Site(clusters, 2)
     add_user(site.c, "ops", "admin")

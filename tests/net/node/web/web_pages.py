@@ -281,7 +281,7 @@ def progress(clusters: list[Any]) -> None:
 
 
 @case("in the web interface an upload survives a restart of the server, resumes after a reload and can be cancelled",
-      lasts=60)
+      lasts=60, long=True)
 def uploads(clusters: list[Any]) -> None:
     s = site(clusters)
     web, data = Web(clusters, s.c, 2), os.urandom(96 << 20)

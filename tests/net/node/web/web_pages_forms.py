@@ -329,7 +329,8 @@ def shows_failed_run(v: Vault, b: Browser) -> None:
     expect(f"{job['last']} {job['last_state']}" in v.run("job", "list"), "the command line shows it too")
 
 
-@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=80)
+@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=80,
+      long=True)
 def daily_forms(clusters: list[Any]) -> None:
     v, b = furnished(clusters)
     creates(v, b)

@@ -72,7 +72,8 @@ def pages(c: Any, webs: list[Web], proxy: Nginx, b: Browser) -> None:
     b.lacks(".banner")
 
 
-@case("web proxy: nginx serves three nodes below a prefix, with one session and the clients' addresses", lasts=30)
+@case("web proxy: nginx serves three nodes below a prefix, with one session and the clients' addresses", lasts=30,
+      long=True)
 def behind_nginx(clusters: list[Any]) -> None:
     c = cluster(clusters, 3)
     add_user(c, "ops", "admin")

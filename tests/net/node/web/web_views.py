@@ -228,7 +228,7 @@ def silent_host(v: Site, b: Browser, call: Calls) -> None:
     fits(b, "storage-files")
 
 
-@case("in the web interface hosts show their files, usage and steps, and a guest its backups", lasts=70)
+@case("in the web interface hosts show their files, usage and steps, and a guest its backups", lasts=70, long=True)
 def views(clusters: list[Any]) -> None:
     v, data = Site(clusters), os.urandom(700_001)
     v.s.run(1, "nsenter", "-t", str(v.s.h[1].holder.pid), "-n", *"ip link add br0 up type bridge".split())

@@ -75,7 +75,7 @@ def has_its_network(s: Site, name: str) -> None:
     wait_for(is_complete, f"{name} has its addresses and routes", step=0.5)
 
 
-@case("containers: ifupdown and networkd get both IP versions, with gateways outside the subnets", lasts=30)
+@case("containers: ifupdown and networkd get both IP versions, with gateways outside the subnets", lasts=30, long=True)
 def addresses(clusters: list[Any]) -> None:
     with site(clusters) as s:
         s.create("old", container_template.debian(), "--bridge", "br0", *ADDRESSES, disk="400M@vms")

@@ -136,7 +136,7 @@ def ports(clusters: list[Any]) -> None:
     refused(s, "vm", "attach", "old", "--disk", "1M@local", says="no free PCI Express port")
 
 
-@case("everyday: a machine has 24 drives, with which it migrates live and offline", lasts=40)
+@case("everyday: a machine has 24 drives, with which it migrates live and offline", lasts=40, long=True)
 def many_drives(clusters: list[Any]) -> None:
     s = site(clusters)
     names = [f"{FOLDER}/a-disk-with-a-long-name-{number:02}.raw" for number in range(22)]

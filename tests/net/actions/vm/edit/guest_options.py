@@ -53,7 +53,7 @@ def options_site(clusters: list[Any]) -> tuple[Site, Any]:
 
 
 @case("guest options: a new machine has virt-install's defaults and the options of vm set, and says that it lacks KVM",
-      lasts=30)
+      lasts=30, long=True)
 def create(clusters: list[Any]) -> None:
     if not shutil.which("virt-install"):
         raise Skip("virt-install is not installed: tools/install-deps")
