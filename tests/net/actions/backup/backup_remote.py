@@ -77,7 +77,7 @@ def s3(clusters: list[Any]) -> None:
     s3_round_trip(v)
 
 
-@case("backup: S3, with a stand-in that checks no signatures", lasts=40, long=True)
+@case("backup: S3, with a stand-in that checks no signatures", lasts=40)
 def s3_stand_in(clusters: list[Any]) -> None:
     v = Vault(clusters)
     serve(v, 8333, sys.executable, object_store.__file__, 8333)

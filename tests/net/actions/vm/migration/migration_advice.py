@@ -161,7 +161,7 @@ def machine_would_lose(clusters: list[Any]) -> None:
     moves(s, "guarded", "--storage", "vms=local")
 
 
-@case("migration advice: what only the running guest has", lasts=90, long=True)
+@case("migration advice: what only the running guest has", lasts=90)
 def running_guest(clusters: list[Any]) -> None:
     s = Site(clusters)
     h = s.h
@@ -199,7 +199,7 @@ def running_guest(clusters: list[Any]) -> None:
     essaim(h, 3, "stop", "uefi")
 
 
-@case("migration advice: a failed disk, a backup job, another CPU and another backing file", lasts=60, long=True)
+@case("migration advice: a failed disk, a backup job, another CPU and another backing file", lasts=60)
 def guest_is_hindered(clusters: list[Any]) -> None:
     s = Site(clusters)
     h = s.h

@@ -215,7 +215,7 @@ def cd(path: str) -> str:
     return f"<disk type='file' device='cdrom'><source file='{path}'/><target dev='sda' bus='sata'/></disk>"
 
 
-@case("migration: a refusal comes before the copy, and its command leads to success", lasts=60, long=True)
+@case("migration: a refusal comes before the copy, and its command leads to success", lasts=60)
 def refusals_help(clusters: list[Any]) -> None:
     s = Site(clusters)
     seed = f"{FOLDER}/seed.img"
