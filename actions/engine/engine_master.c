@@ -365,11 +365,11 @@ static void due_at_deadline(struct engine *e, const struct slot *slot)
 	       e->now.boot + (left < 10 * SECOND ? left : 10 * SECOND)); /* wall clocks are set */
 }
 
-static void cancel(struct engine *e, struct slot *slot, const char *reason)
+static void cancel(struct engine *e, struct slot *slot, const char *reason, enum refusal_cause cause)
 {
 	e->row = slot->row;
 	e->row.state = OPERATION_CANCELLING;
-	e->row.cause = master_first_cause(e, slot);
+	e->row.cause = cause;
 	if (slot->verb->workflow) /* its text is a list of reasons */
 		say(e->row.text, sizeof(e->row.text), "%s\n%s", slot->row.text, reason);
 	else
@@ -484,12 +484,12 @@ static void consider_running(struct engine *e, struct slot *slot)
 		return;
 	bool stops = (slot->cancel || past_deadline(e, slot)) && !slot->row.undoing;
 	if (slot->row.state == OPERATION_RUNNING && stops) {
-		cancel(e, slot, slot->cancel ? slot->wish : "its deadline passed");
+		cancel(e, slot, slot->cancel ? slot->wish : "its deadline passed", slot->row.cause);
 		return;
 	}
 	if (must_cancel(e, slot, &why)) {
 		slot->report.cause = why.cause;
-		cancel(e, slot, why.text);
+		cancel(e, slot, why.text, master_first_cause(e, slot));
 		return;
 	}
 	if (slot->verb->workflow) {

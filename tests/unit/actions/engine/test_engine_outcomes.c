@@ -274,7 +274,7 @@ static bool pool_is_short;
 
 static bool lacks_space(const struct step_context *context, struct step_why *why)
 {
-	verdict_why(why, STEP_FAILED, "no space");
+	verdict_cause(why, STEP_FAILED, CAUSE_NO_SPACE, "no space");
 	return pool_is_short;
 }
 
@@ -295,6 +295,10 @@ static void an_earlier_step_may_cancel_the_operation(void **state)
 		alone_pass(a, 2 * SECOND);
 		assert_only_in("short", dispatched()->state == OPERATION_CANCELLING);
 		assert_string_equal(dispatched()->text, is("short") ? "no space" : "");
+		m.report.cause = CAUSE_IN_USE; /* A user's cancel does not record it. */
+		step_message(m);
+		ask(about(ASK_CANCEL, 1));
+		assert_int_equal(dispatched()->cause, is("short") ? CAUSE_NO_SPACE : CAUSE_OTHER);
 	}
 }
 
