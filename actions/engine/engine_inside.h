@@ -9,6 +9,7 @@
  *     engine_jobs      due or not          engine_executor  dispatch -> records, reports
  *     engine_steps     records -> commands, results -> records
  *     engine_preflight requests that wait for answers from hosts
+ *     engine_progress  the progress of open operations
  *     engine_output    effects and their memory
  *
  * Everything is judged by level: each turn looks at all that is open and does what its state asks
@@ -342,13 +343,15 @@ void master_gained(struct engine *e);
 bool master_may_abandon(const struct slot *slot, struct step_why *why);
 /* Gives the operation up if it waits for a node that was declared dead. */
 void master_abandon_if_dead(struct engine *e, struct slot *slot);
-void master_progress(const struct engine *e, const struct slot *slot, struct engine_progress *out);
 
 /* Propose e->row in place of the slot's row, or its end. */
 void master_propose_row(struct engine *e, struct slot *slot);
 void master_propose_end(struct engine *e, struct slot *slot, enum operation_state state, const char *text);
 /* The cause of its first failure, as a row may store it. */
 enum refusal_cause master_first_cause(const struct engine *e, const struct slot *slot);
+
+/* ---- engine_progress ---- */
+void master_progress(const struct engine *e, const struct slot *slot, struct engine_progress *out);
 
 /* ---- engine_workflow ---- */
 void workflow_turn(struct engine *e, struct slot *slot);

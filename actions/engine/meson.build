@@ -5,6 +5,7 @@ actions_sources += files(
   'engine_legs.c',
   'engine_output.c',
   'engine_preflight.c',
+  'engine_progress.c',
   'engine_rows.c',
   'engine_rules.c',
   'engine_watchers.c',
