@@ -305,6 +305,8 @@ static void add_progress(struct client *client, json_t *operation, uint64_t numb
 	if (client->body->engine == NULL ||
 	    !engine_progress_of(engine_body_engine(client->body->engine), number, &now, &p))
 		return;
+	if (p.undoing) /* The ledger records it only after the node has rolled back its own steps. */
+		json_object_set_new(operation, "undoing", json_true());
 	json_object_set_new(operation, "phase", json_string(p.phase));
 	json_object_set_new(operation, "steps", json_integer(p.step_count));
 	json_object_set_new(operation, "step_ms", json_integer(p.step_age < 0 ? -1 : p.step_age / MILLISECOND));

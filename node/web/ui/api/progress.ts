@@ -7,7 +7,7 @@ import type { Operation } from "./types";
 const WATCHES_MAX = 2; // They count against the account's share.
 const WORTH_MS = 700; // Most operations have ended by then.
 
-type Progress = Pick<Operation, "progress" | "phase" | "waits" | "done_bytes" | "total_bytes">;
+type Progress = Pick<Operation, "progress" | "phase" | "waits" | "undoing" | "done_bytes" | "total_bytes">;
 interface Report extends Progress { step: number; steps: number }
 
 const known = new Store<Record<number, Progress | undefined>>({});
@@ -16,9 +16,9 @@ const sockets = new Map<number, WebSocket>();
 function record(number: number, message: MessageEvent<string>): void {
   const { event } = JSON.parse(message.data) as { event?: Report };
   if (!event) return;
-  const { phase, waits, done_bytes = 0, total_bytes, step, steps } = event;
+  const { phase, waits, undoing, done_bytes = 0, total_bytes, step, steps } = event;
   const progress = total_bytes ? done_bytes / total_bytes : steps ? step / steps : undefined;
-  known.set({ ...known.value, [number]: { phase, waits, done_bytes, total_bytes, progress } });
+  known.set({ ...known.value, [number]: { phase, waits, undoing, done_bytes, total_bytes, progress } });
 }
 
 function forget(number: number): void {

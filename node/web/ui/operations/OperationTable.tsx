@@ -33,7 +33,8 @@ export function operationTitle(operation: Operation): string {
 }
 
 export function OperationState({ operation }: { operation: Operation }) {
-  const { state, undoing } = operation;
+  const { state } = operation, reported = useProgress(operation);
+  const undoing = !hasEnded(operation) && (operation.undoing || reported.undoing);
   return <State tone={TONES[state] ?? "busy"} title={state === "undone" ? UNDONE : undefined}>
     {undoing ? "undoing" : state}
   </State>;

@@ -105,7 +105,11 @@ def last_space(clusters: list[Any]) -> None:
     wait_for(lambda: s.live_xml("web").find("devices/disk/mirror") is not None, "the copy runs", 90, 0.5)
     with s.ceph.frozen("mon"):
         time.sleep(15)  # A measurement fails, which must not end the copy.
-    s.ceph.run("ceph", "osd", "pool", "set-quota", POOL, "max_bytes", ballast + (6 << 20))
+    with s.ceph.frozen("osd"):  # QEMU cannot end the copy while its writes wait, as in a full pool.
+        s.ceph.run("ceph", "osd", "pool", "set-quota", POOL, "max_bytes", ballast + (6 << 20))
+        wait_for(lambda: s.c.essaim(1, "op", "show", move["operation"])["undoing"], "the rollback is shown", 90, 0.5)
+        expect("on the target has only" in str(s.c.essaim(1, "op", "steps", move["operation"])), "and its reason")
+        s.counts_on(1, boots=1)
     s.fails("op", "wait", move["operation"], says="on the target has only")
     expect(s.ceph.images() == ["ballast"], "the copy is removed")
     s.runs_on(1)
