@@ -31,7 +31,7 @@ def expect_no_traces(lab: MirrorSite) -> None:
 
 @case("drbd space: a copy is refused or stopped before it fills the thin pool of either host", lasts=200)
 def pools_keep_space(new_site: Callable[..., Any]) -> None:
-    lab = MirrorSite(new_site, count=2, disk_mib=512)
+    lab = MirrorSite(new_site, disk_mib=512)
     lab.site.both(f"set -e; modprobe dm_thin_pool; lvcreate -q -y --type thin-pool -L 400M -c {CHUNK_MIB}M -Zn "
                   "--poolmetadataspare n -n pool vg0; lvcreate -q -y -V 400M -n other vg0/pool", limit=240)
     lab.sh("a", "mkdir -p /srv/files; mount -t tmpfs -o size=32m tmpfs /srv/files")
@@ -55,6 +55,7 @@ def pools_keep_space(new_site: Callable[..., Any]) -> None:
     expect("40.0 MiB are needed" in str(answer) and "no_space" in str(answer), f"a full sync counts: {answer}")
     show = f"op show {lab.essaim(f'{COPY} --limit-rate 64K --detach')['operation']}"
     wait_for(lambda: lab.site["a"].try_("ps | grep -q '[c]opy send'")[0] == 0, "the copy runs", 300, 2)
+    lab.essaim("master transfer c")  # The new master must continue to watch the pools.
     other_guest_has(lab, "b", 380)
     wait_for(lambda: lab.essaim(show, check=False).get("state") == "undone", "the copy is undone", 300, 2)
     said = lab.essaim(show)["text"]
