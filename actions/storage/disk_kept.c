@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/decode_cache.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "proto/records/vm.h"
@@ -12,10 +13,22 @@
 #define INTERRUPTED "interrupted/"
 #define KEY_SIZE (REGISTRY_NAME_MAX + 1)
 
+_Static_assert(offsetof(struct disk_list, disks) + DISKS_MAX * sizeof(struct disk_copy) ==
+                   sizeof(struct disk_list),
+               "the cache keeps nothing that follows the disks");
+
 static bool decode_any(const struct engine_view *view, struct bytes value, struct disk_list *out)
 {
-	if (!disk_list_decode(value, out))
-		return false;
+	static struct decode_cache cache;
+	value.size = value.size == 0 ? 0 : strnlen((const char *)value.data, value.size);
+	memset(out, 0, sizeof *out);
+	if (!decode_cache_get(&cache, value, out)) {
+		if (!disk_list_decode(value, out))
+			return false;
+		decode_cache_put(&cache, value, out,
+		                 offsetof(struct disk_list, disks) +
+		                     out->count * sizeof out->disks[0]);
+	}
 	out->source = view_known_as(view, out->source);
 	out->target = view_known_as(view, out->target);
 	out->peer = out->peer != 0 ? view_known_as(view, out->peer) : 0;

@@ -1,5 +1,6 @@
 actions_sources += files(
   'ceph.c',
+  'decode_cache.c',
   'dir_probe.c',
   'disk_kept.c',
   'disk_list.c',

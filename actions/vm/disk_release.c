@@ -7,23 +7,13 @@
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/disk_release_hosts.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/release_filter.h"
 #include "actions/vm/history/snapshot.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
 /* ---- kept states ---- */
-
-/* It saves locating every disk of every state. A guest may have been given a kept disk by hand. */
-static bool may_be_same(const struct state_disk *needed, const struct released_disk *disk)
-{
-	if (strstr(disk_file_name(disk->path), ".kept-") != NULL &&
-	    (disk->tag[0] == '\0' || disk->storage[0] == '\0'))
-		return true;
-	return needed->end.volume[0] == '\0' ? strcmp(disk_file_name(state_disk_path(needed)),
-	                                              disk_file_name(disk->path)) == 0
-	                                     : disk->storage[0] == '\0';
-}
 
 /* The host of the search is the state's. A second mount of a folder has the same file names. */
 static bool state_loses(const struct host_check *s, const struct state_disk *needed,
@@ -33,11 +23,9 @@ static bool state_loses(const struct host_check *s, const struct state_disk *nee
 	bool follows = release->leaves ||
 	               (release->fate == DISK_IS_RENAMED && !(needed->flags & NEED_BACKING));
 	struct disk_location at;
-	if (disk->tag == NULL)
-		return false;
 	if (strcmp(disk->tag, needed->end.tag) == 0)
 		return !follows;
-	if (!may_be_same(needed, disk) || !state_locate(s->context->view, needed, &at) ||
+	if (!state_locate(s->context->view, needed, &at) ||
 	    strcmp(disk_file_name(at.path), disk_file_name(disk->path)) != 0)
 		return false;
 	if (strcmp(at.path, disk->path) == 0 && (needed->end.shared || s->host.id == release->node))
@@ -58,30 +46,6 @@ static bool is_deleted_too(const struct host_check *s, const struct disk_list *r
 	        memo_get(s->context->confirmed, record->tag, fate, sizeof fate));
 }
 
-/*
- * What a snapshot that needs one of the disks contains. A path outside the storages may lead to a
- * volume that was renamed since, so it selects all. Ends with NULL, and is valid until the next
- * call.
- */
-static const char *const *texts_of(const struct disk_release *release)
-{
-	static const char *texts[2 * sizeof release->disks / sizeof release->disks[0] + 1];
-	size_t count = 0;
-	for (const struct released_disk *disk = release->disks;
-	     disk < release->disks + release->count; disk++) {
-		if (disk->tag == NULL)
-			continue;
-		bool known = disk->storage[0] != '\0' &&
-		             (disk->tag[0] != '\0' || strstr(disk->path, ".kept-") == NULL);
-		texts[count++] =
-		    known || path_is_hypervisor_state(disk->path) ? disk_file_name(disk->path) : "";
-		if (disk->tag[0] != '\0')
-			texts[count++] = disk->tag;
-	}
-	texts[count] = NULL;
-	return texts;
-}
-
 /* It saves locating the copy. */
 static bool is_another_copy(const struct disk_copy *copy, const struct released_disk *disk)
 {
@@ -94,10 +58,10 @@ static int check_states(struct host_check *s, const char *except_owner)
 	static struct disk_list record; /* Both are too large for the stack. */
 	static struct guest_state state;
 	const struct engine_view *view = s->context->view;
-	const char *const *texts = texts_of(s->release);
+	const struct release_filter *filter = release_filter_of(view, s->release);
 	struct step_why objection = {""};
 	uint64_t oldest = UINT64_MAX; /* of the states that object, since it can be deleted first */
-	for (uint32_t cursor = 0; kept_next_about(view, &cursor, texts, &record);) {
+	for (uint32_t cursor = 0; kept_next_about(view, &cursor, filter->texts, &record);) {
 		if (kept_operation(&record) >= oldest || is_deleted_too(s, &record) ||
 		    strcmp(record.owner, except_owner) == 0 ||
 		    !state_of_record(view, &record, &state))
@@ -108,7 +72,8 @@ static int check_states(struct host_check *s, const char *except_owner)
 			const struct released_disk *disk = &s->release->disks[i / state.count];
 			unsigned long long id = kept_operation(&record);
 			const struct state_disk *needed = &state.disks[i % state.count];
-			if (is_another_copy(snapshot_disk(&record, &state, needed->label), disk) ||
+			if (!release_filter_matches(filter, needed, disk) ||
+			    is_another_copy(snapshot_disk(&record, &state, needed->label), disk) ||
 			    !state_loses(s, needed, disk))
 				continue;
 			verdict_cause(&objection, STEP_FAILED, CAUSE_IN_USE,

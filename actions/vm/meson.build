@@ -27,6 +27,7 @@ actions_sources += files(
   'history/kept_stand_in.c',
   'history/kept_tags.c',
   'history/kept_successor.c',
+  'history/release_filter.c',
   'history/revert_disks.c',
   'history/revert_plan.c',
   'history/revert_rows.c',

@@ -26,6 +26,7 @@ WORDING = re.compile(r"^(str(len|n?cmp|r?chr|str|c?spn)|(__)?v?snprintf(_chk)?|q
                      r"|strnlen|json_(array|array_append_new|dumpb|integer_value|pack)"
                      r"|json_(array_insert_new|copy|object_size|object_update|sprintf|string|unpack)"
                      r"|json_(array_extend|array_remove|equal|false|object_del|object_update_missing|stringn)"
+                     r"|json_(object_getn|object_setn_new_nocheck|string_length|stringn_nocheck)"
                      r"|json_(integer|true|loads|object|object_set_new|object_(iter\w*|key_to_iter))"
                      r"|json_(loadb|load_callback|delete|object_get|array_(get|size)|string_value)|XML_\w+)$")  # in actions: no state, no I/O
 ALLOCATING = re.compile(r"^(malloc|calloc|free|abort|qsort)$")  # in actions/coupling: what waits is of any number

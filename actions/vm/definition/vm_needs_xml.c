@@ -4,6 +4,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/storage/ceph.h"
+#include "actions/storage/decode_cache.h"
 #include "actions/vm/definition/xml_walk.h"
 
 #define IMAGES_MAX 64 /* of one disk; more would not fit a description */
@@ -343,7 +344,11 @@ static void add_written(void *context, const struct written_need *written)
 
 void vm_needs_written(struct bytes xml, struct vm_needs *out)
 {
+	static struct decode_cache cache;
+	if (decode_cache_get(&cache, xml, out))
+		return;
 	out->state = NEEDS_WRITTEN;
 	out->size = 0;
 	vm_needs_walk(xml, add_written, out);
+	decode_cache_put(&cache, xml, out, offsetof(struct vm_needs, packed) + out->size);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/storage/decode_cache.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/storage/storage_rows.h"
@@ -31,19 +32,31 @@ static bool read_disk(json_t *object, struct state_disk *out)
 	       disk_end_read(object, &out->end);
 }
 
+static bool read_disks(struct bytes text, struct guest_state *out)
+{
+	static struct decode_cache cache;
+	if (decode_cache_get(&cache, text, out))
+		return true;
+	json_t *all = json_loadb((const char *)text.data, text.size, 0, NULL), *disks = NULL;
+	bool legal = json_unpack(all, "{s:o}", "disks", &disks) == 0 &&
+	             json_array_size(disks) <= STATE_DISKS_MAX;
+	for (out->count = 0; legal && out->count < json_array_size(disks); out->count++)
+		legal = read_disk(json_array_get(disks, out->count), &out->disks[out->count]);
+	json_decref(all);
+	if (legal)
+		decode_cache_put(&cache, text, out,
+		                 offsetof(struct guest_state, disks) +
+		                     out->count * sizeof out->disks[0]);
+	return legal;
+}
+
 bool state_decode(struct bytes encoded, struct guest_state *out)
 {
 	size_t size = encoded.size == 0 ? 0 : strnlen((const char *)encoded.data, encoded.size);
 	if (size == encoded.size)
 		return false;
 	struct arena arena = {out->guest.memory, sizeof out->guest.memory, 0};
-	json_t *all = json_loadb((const char *)encoded.data, size, 0, NULL), *disks = NULL;
-	bool legal = json_unpack(all, "{s:o}", "disks", &disks) == 0 &&
-	             json_array_size(disks) <= STATE_DISKS_MAX;
-	for (out->count = 0; legal && out->count < json_array_size(disks); out->count++)
-		legal = read_disk(json_array_get(disks, out->count), &out->disks[out->count]);
-	json_decref(all);
-	return legal &&
+	return read_disks((struct bytes){encoded.data, size}, out) &&
 	       vm_row_decode((struct bytes){encoded.data + size + 1, encoded.size - size - 1},
 	                     &arena, &out->guest.row);
 }

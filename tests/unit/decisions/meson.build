@@ -2,7 +2,7 @@
 world_fixture = declare_dependency(link_with: static_library('world_fixture',
   'fixtures/world.c', 'fixtures/daemon.c', 'fixtures/invariants.c', 'fixtures/seeds.c',
   c_args: strict, build_by_default: false, dependencies: cmocka))
-foreach name : ['access', 'backup', 'confirm', 'copies', 'coupling', 'deletion', 'drbd', 'failover', 'guard', 'host', 'maintenance',
+foreach name : ['access', 'backup', 'confirm', 'copies', 'cost', 'coupling', 'deletion', 'drbd', 'failover', 'guard', 'host', 'maintenance',
   'attachments', 'fast', 'identity', 'kept', 'migration', 'placement', 'proofs', 'protection', 'release', 'restart', 'restore', 'revert_plans',
   'revert_rows', 'revert_steps', 'snapshots', 'start', 'stop', 'volume_drbd', 'volume_steps', 'volume_users',
   'volumes']

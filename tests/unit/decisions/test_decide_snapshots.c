@@ -1,6 +1,5 @@
 /* Which snapshot a name means, which hosts have it, and when none is taken. */
 #include <errno.h>
-#include <stdlib.h>
 
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
@@ -202,35 +201,6 @@ static void no_name_is_taken_on_a_storage_without_volumes(void **state)
 	assert_false(volume_name_is_taken(view, "tank", "new"));
 }
 
-static size_t allocations;
-
-static void *counting_malloc(size_t size)
-{
-	allocations++;
-	return malloc(size);
-}
-
-/* Decoding a record allocates memory. */
-static size_t cost_of_a_confirmation(int snapshots)
-{
-	begin("");
-	keep_disk("essaim-7-0", OTHER_UUID);
-	say(list.disks[0].from.tag, VOLUME_TAG_MAX, "tag-old");
-	update_record();
-	for (int i = 0; i < snapshots; i++)
-		keep_snapshot(100 + i, "nightly", false);
-	give("volume", "7");
-	allocations = 0;
-	json_set_alloc_funcs(counting_malloc, free);
-	assert_true(is_accepted("volume", "confirm"));
-	return allocations;
-}
-
-static void a_plan_decodes_no_snapshot_of_other_guests(void **state)
-{
-	assert_int_equal(cost_of_a_confirmation(20), cost_of_a_confirmation(0));
-}
-
 static void a_snapshot_holds_on_to_a_read_only_volume(void **state)
 {
 	FOR_VARIANTS("same renamed")
@@ -250,7 +220,6 @@ static void a_snapshot_holds_on_to_a_read_only_volume(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(a_plan_decodes_no_snapshot_of_other_guests),
 	    cmocka_unit_test(a_snapshot_holds_on_to_a_read_only_volume),
 	    cmocka_unit_test(only_a_guests_own_history_has_whole_snapshots),
 	    cmocka_unit_test(a_name_means_a_remnant_only_without_a_whole_snapshot),
