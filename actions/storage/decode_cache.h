@@ -11,9 +11,9 @@
 
 #include "proto/text/text.h"
 
-#define DECODE_CACHE_BYTES ((size_t)8 << 20) /* A full cache starts again empty. */
+#define DECODE_CACHE_BYTES ((size_t)32 << 20) /* A full cache starts again empty. */
 
-/* Holds values of one type. Zero-initialize it. */
+/* Holds values of one type. Zero-initialize it. It is not thread-safe. */
 struct decode_cache {
 	json_t *entries;
 	size_t used_bytes;

@@ -117,11 +117,12 @@ bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_lis
 	return kept_next_about(view, cursor, KEPT_TEXTS(""), out);
 }
 
-bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out)
+/* Without `wanted`, the context is a field that the record must have. */
+static bool next_in_order(const struct engine_view *view, kept_test *wanted, const void *context,
+                          struct disk_list *out)
 {
-	char last[VOLUME_TAG_MAX + 1], next[VOLUME_TAG_MAX + 1], owner[DISK_OWNER_SIZE + 16];
+	char last[VOLUME_TAG_MAX + 1], next[VOLUME_TAG_MAX + 1];
 	struct registry_row row;
-	say(owner, sizeof owner, "\"owner\":\"%s\"", guest != NULL ? guest : "");
 	memcpy(next, out->tag, sizeof next);
 	do {
 		memcpy(last, next, sizeof last);
@@ -132,12 +133,27 @@ bool kept_next_in_order(const struct engine_view *view, const char *guest, struc
 			if (row.name.size < sizeof tag)
 				memcpy(tag, row.name.data, row.name.size);
 			if (is_older(last, tag) && (next[0] == '\0' || is_older(tag, next)) &&
-			    (guest != NULL ? has_field(row.bytes, owner)
-			                   : !is_whole_snapshot(row.bytes)))
+			    (wanted == NULL
+			         ? has_field(row.bytes, context)
+			         : !is_whole_snapshot(row.bytes) && decode(view, row.bytes, out) &&
+			               wanted(view, out, context)))
 				memcpy(next, tag, sizeof next);
 		}
 	} while (next[0] != '\0' && !(kept_find(view, next, out) && strcmp(out->tag, next) == 0));
 	return next[0] != '\0';
+}
+
+bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out)
+{
+	char owner[DISK_OWNER_SIZE + 16];
+	say(owner, sizeof owner, "\"owner\":\"%s\"", guest);
+	return next_in_order(view, NULL, owner, out);
+}
+
+bool kept_next_wanted(const struct engine_view *view, kept_test *wanted, const void *context,
+                      struct disk_list *out)
+{
+	return next_in_order(view, wanted, context, out);
 }
 
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out)

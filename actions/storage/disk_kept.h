@@ -37,9 +37,14 @@ void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1]);
 #define KEPT_TEXTS(...) ((const char *const[]){__VA_ARGS__, NULL})
 /*
  * The records of the guest with that UUID, from the oldest to the newest. Start with `out->tag`
- * empty. Each call reads all rows, so NULL means all records except the many whole snapshots.
+ * empty. Each call reads all rows.
  */
 bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out);
+/* The same for the records that `wanted` accepts, except whole snapshots. It should accept few. */
+typedef bool kept_test(const struct engine_view *view, const struct disk_list *kept,
+                       const void *context);
+bool kept_next_wanted(const struct engine_view *view, kept_test *wanted, const void *context,
+                      struct disk_list *out);
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out);
 /* That owner's latest record with disks, or of a whole revert. `owner` must not point into `out`.
  */

@@ -20,8 +20,8 @@ static struct attempt {
 	duration pause;
 } attempts[ATTEMPTS_MAX];
 
-/* A snapshot's remnant is due when its host has just booted, so its first pauses are shorter. */
-static bool may_attempt(const struct disk_list *kept, instant now)
+/* The record's entry, or else the one whose pause ends first. */
+static struct attempt *attempt_for(const struct disk_list *kept)
 {
 	struct attempt *chosen = attempts;
 	for (struct attempt *attempt = attempts; attempt < attempts + ATTEMPTS_MAX; attempt++) {
@@ -29,6 +29,13 @@ static bool may_attempt(const struct disk_list *kept, instant now)
 		    (strcmp(attempt->tag, kept->tag) == 0 || attempt->until < chosen->until))
 			chosen = attempt;
 	}
+	return chosen;
+}
+
+/* A snapshot's remnant is due when its host has just booted, so its first pauses are shorter. */
+static bool may_attempt(const struct disk_list *kept, instant now)
+{
+	struct attempt *chosen = attempt_for(kept);
 	if (chosen->until > now)
 		return false;
 	duration pause = strcmp(chosen->tag, kept->tag) == 0 ? 2 * chosen->pause : FIRST_RETRY;
@@ -55,6 +62,15 @@ static void request_deletion(struct body *body, const struct disk_list *kept)
 	vm_ask_operation(body, "volume", "confirm", &arguments, patience);
 }
 
+static bool is_due(const struct engine_view *view, const struct disk_list *kept,
+                   const void *context)
+{
+	const struct now *now = context;
+	return kept_has_expired(view, kept, kept_lifetime(view), now->wall) &&
+	       attempt_for(kept)->until <= now->boot &&
+	       (is_snapshot(kept) || kept_can_expire(view, kept));
+}
+
 static uint32_t look(void *context)
 {
 	static struct disk_list kept;
@@ -72,14 +88,9 @@ static uint32_t look(void *context)
 			return LOOK_EVERY_MS;
 		}
 	}
-	for (kept.tag[0] = '\0'; kept_next_in_order(view, NULL, &kept);) {
-		if (kept_has_expired(view, &kept, kept_lifetime(view), now.wall) &&
-		    (is_snapshot(&kept) || kept_can_expire(view, &kept)) &&
-		    may_attempt(&kept, now.boot)) {
-			request_deletion(body, &kept);
-			break;
-		}
-	}
+	kept.tag[0] = '\0';
+	if (kept_next_wanted(view, is_due, &now, &kept) && may_attempt(&kept, now.boot))
+		request_deletion(body, &kept);
 	return LOOK_EVERY_MS;
 }
 

@@ -18,6 +18,8 @@ static bool may_have_another_tag(const struct released_disk *disk)
 
 static void add_tag(struct release_filter *filter, const char *tag)
 {
+	if (tag[0] == '\0') /* An archived definition has none, and is in no state. */
+		return;
 	filter->overflowed = filter->tag_count == FILTER_TAGS_MAX;
 	if (!filter->overflowed)
 		say(filter->tags[filter->tag_count++], sizeof filter->tags[0], "%s", tag);

@@ -305,6 +305,12 @@ static bool must_be_chosen(const struct plan_context *context, struct step_why *
 	return false;
 }
 
+static bool is_meant(const struct engine_view *view, const struct disk_list *record,
+                     const void *title)
+{
+	return kept_is_meant(view, record, title);
+}
+
 static int plan_for(const struct plan_context *context, const char *title, const char *subject,
                     struct operation_plan *out, struct step_why *why)
 {
@@ -324,9 +330,7 @@ static int plan_for(const struct plan_context *context, const char *title, const
 			            kept.snapshot, kept.owner, title);
 	}
 	/* A state needs only disks that it or a later one owns. */
-	for (kept.tag[0] = '\0'; kept_next_in_order(context->view, NULL, &kept);) {
-		if (!kept_is_meant(context->view, &kept, title))
-			continue;
+	for (kept.tag[0] = '\0'; kept_next_wanted(context->view, is_meant, title, &kept);) {
 		if (!kept_is_confirmed(context->view, &kept, title)) {
 			newer = kept_operation(&kept);
 			continue;

@@ -161,7 +161,8 @@ static bool first_kept_user(const struct engine_view *view, const char *bridge,
 	static struct disk_list record; /* both too large for the stack */
 	static struct guest_state state;
 	struct bridge_search search = {bridge, false};
-	for (uint32_t cursor = 0; !search.found && kept_next(view, &cursor, &record);) {
+	for (uint32_t cursor = 0;
+	     !search.found && kept_next_about(view, &cursor, KEPT_TEXTS(bridge), &record);) {
 		if (state_of_record(view, &record, &state))
 			vm_needs_walk(state.guest.row.definition, compare_bridge, &search);
 	}

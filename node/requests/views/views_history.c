@@ -204,6 +204,12 @@ static bool find_guest(struct client *client, struct history *out)
 	return status == 0;
 }
 
+static bool was_deleted_as(const struct engine_view *view, const struct disk_list *kept,
+                           const void *name)
+{
+	return kept_was_deleted_as(view, kept, name);
+}
+
 static void answer(struct client *client, const json_t *answers)
 {
 	static struct vm_kept guest; /* too large for the stack */
@@ -218,10 +224,9 @@ static void answer(struct client *client, const json_t *answers)
 		json_array_append_new(states, state_json(&h));
 		state_guest_name(h.view, &record, guest.row.name);
 	}
-	for (record.tag[0] = '\0'; kept_next_in_order(h.view, NULL, &record);) {
-		if (strcmp(record.owner, h.owner) != 0 &&
-		    kept_was_deleted_as(h.view, &record, json_text(client->args, "name")) &&
-		    !lists_text(namesakes, record.owner))
+	for (record.tag[0] = '\0';
+	     kept_next_wanted(h.view, was_deleted_as, json_text(client->args, "name"), &record);) {
+		if (strcmp(record.owner, h.owner) != 0 && !lists_text(namesakes, record.owner))
 			json_array_append_new(namesakes, json_string(record.owner));
 	}
 	struct step_why why;

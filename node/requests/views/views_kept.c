@@ -44,6 +44,7 @@ void verb_volume_kept(struct client *client, const json_t *args)
 	body_clock_read(&now);
 	const struct engine_view *view = engine_body_view(client->body->engine, &now);
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+		const char *owner = owner_name(view, &kept);
 		for (uint32_t i = 0; i < kept.count; i++) {
 			struct volume_row volume;
 			if (kept_volume_find(view, &kept, i, &volume))
@@ -52,9 +53,8 @@ void verb_volume_kept(struct client *client, const json_t *args)
 				continue;
 			json_t *row = kept_record_json(view, &kept, now.wall);
 			json_object_update_new(
-			    row,
-			    json_pack("{s:s, s:s, s:I}", "owner", owner_name(view, &kept), "path",
-			              path, "size", (json_int_t)kept.disks[i].size_bytes));
+			    row, json_pack("{s:s, s:s, s:I}", "owner", owner, "path", path, "size",
+			                   (json_int_t)kept.disks[i].size_bytes));
 			json_array_append_new(rows, row);
 		}
 	}

@@ -43,9 +43,10 @@ static void begin_history(int states, const char *snapshot)
 	begin(DISK("/vms/web.raw"));
 	add_volume("vms", "web", 0, "tag-web");
 	keep_disk("essaim-7-0", OTHER_UUID);
-	if (is("undeclared"))
+	if (is("undeclared untagged"))
 		list.disks[0].from = (struct disk_end){.path = "/srv/old"};
-	say(list.disks[0].from.tag, VOLUME_TAG_MAX, "tag-old");
+	if (!is("untagged"))
+		say(list.disks[0].from.tag, VOLUME_TAG_MAX, "tag-old");
 	update_record();
 	give("volume", "7");
 	count_confirmation();
@@ -61,7 +62,7 @@ static void begin_history(int states, const char *snapshot)
 
 static void a_plan_decodes_no_snapshot_of_other_guests(void **state)
 {
-	FOR_VARIANTS("on-storage undeclared")
+	FOR_VARIANTS("on-storage undeclared untagged")
 	{
 		begin_history(0, "nightly");
 		size_t expected = allocations;
@@ -72,7 +73,7 @@ static void a_plan_decodes_no_snapshot_of_other_guests(void **state)
 
 static void a_record_is_parsed_once(void **state)
 {
-	FOR_VARIANTS("on-storage undeclared")
+	FOR_VARIANTS("on-storage undeclared untagged")
 	{
 		begin_history(0, "");
 		size_t expected = allocations;
@@ -82,17 +83,15 @@ static void a_record_is_parsed_once(void **state)
 	}
 }
 
-static void an_undeclared_disk_adds_no_search_for_each_state(void **state)
+static void more_states_need_no_more_searches(void **state)
 {
-	size_t added[2] = {0};
-	FOR_VARIANTS("on-storage undeclared")
+	FOR_VARIANTS("on-storage undeclared untagged")
 	{
 		begin_history(0, "");
 		size_t few = searches;
 		begin_history(20, "");
-		added[is("undeclared")] = searches - few;
+		assert_int_equal(searches, few);
 	}
-	assert_int_equal(added[1], added[0]);
 }
 
 static void a_definition_is_parsed_once(void **state)
@@ -142,7 +141,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_plan_decodes_no_snapshot_of_other_guests),
 	    cmocka_unit_test(a_record_is_parsed_once),
-	    cmocka_unit_test(an_undeclared_disk_adds_no_search_for_each_state),
+	    cmocka_unit_test(more_states_need_no_more_searches),
 	    cmocka_unit_test(a_definition_is_parsed_once),
 	    cmocka_unit_test(a_full_cache_starts_again),
 	    cmocka_unit_test(a_filter_with_too_many_tags_selects_everything),

@@ -18,10 +18,16 @@ static void keep_snapshot(int number, const char *name, bool remnant)
 	update_record();
 }
 
+static bool is_any(const struct engine_view *of, const struct disk_list *kept, const void *context)
+{
+	return true;
+}
+
 static void assert_order(const char *owner, const char *expected)
 {
 	char found[64] = "";
-	for (list.tag[0] = '\0'; kept_next_in_order(view, owner, &list);)
+	for (list.tag[0] = '\0'; owner != NULL ? kept_next_in_order(view, owner, &list)
+	                                       : kept_next_wanted(view, is_any, NULL, &list);)
 		say(found + strlen(found), sizeof found - strlen(found), " %d",
 		    (int)kept_operation(&list));
 	assert_string_equal(found, expected);
