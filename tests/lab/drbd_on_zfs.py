@@ -133,6 +133,23 @@ def split_brain_can_be_undone(site: ZfsSoakSite) -> None:
     site.order(f"volume remove thin/{copy}")
 
 
+def copy_needs_space_on_the_peer(site: ZfsSoakSite) -> None:
+    def limit_peer(quota: str) -> None:
+        site["b"].sh(f"zfs set quota={quota} {DATASET}")
+        wait_for(lambda: any((seen["free"] < 8 << 20) == (quota != "none")
+                             for storage in site.order("storage list --node b")["declared"] if storage["name"] == "thin"
+                             for seen in storage["seen"] if seen["node"] == "b" and seen["state"] == "fine"),
+                 "b reports its free space", 200, 3)
+
+    site["a"].sh("mkdir /srv/files")
+    site.order("storage add files --type dir --path /srv/files --nodes a")
+    site.order("volume create files/large 12M --node a --sparse")
+    site["a"].sh("dd if=/dev/urandom of=/srv/files/large.raw bs=1M count=12 conv=notrunc,fsync")
+    limit_peer(f"$(($(zfs list -Hp -o used {DATASET}) + {6 << 20}))")
+    site.refused(WITNESS, "volume copy files/large mirror/large --timeout 60s", "'mirror' on 'b' has")
+    limit_peer("none")
+
+
 def leaves_nothing(site: ZfsSoakSite) -> None:
     foreign = f"{own_dataset(site, 'b')}@nightly"
     site["b"].sh(f"zfs snapshot {foreign}")
@@ -159,6 +176,7 @@ def stopped_guests(new_site: Any) -> None:
     split_brain_can_be_undone(site)
     grows_and_stays_thin(site, overwrite(site, "two"))
     survives_a_late_import(site)
+    copy_needs_space_on_the_peer(site)
     leaves_nothing(site)
 
 
