@@ -22,6 +22,14 @@ struct record {
 	uint32_t sum_low;
 };
 
+#define BLOCK_BYTES 2048
+
+/* The registry records that start in one block of `data`. Dead ones count until they are squeezed out. */
+struct rows_block {
+	uint32_t kinds; /* the kind_bit of each */
+	uint32_t first; /* the offset of the first */
+};
+
 enum record_state { RECORD_DEAD = 0, RECORD_LIVE = 1, RECORD_DELETED = 2 };
 
 static struct record *record_at(const struct rows *rows, uint32_t offset)
@@ -37,6 +45,33 @@ static uint8_t *record_key(struct record *r)
 static uint8_t *record_value(struct record *r)
 {
 	return record_key(r) + r->key_size;
+}
+
+/* 0: it is not a registry row. */
+static uint8_t record_kind(struct record *r)
+{
+	return r->key_size > 1 && record_key(r)[0] == 'r' ? record_key(r)[1] : 0;
+}
+
+static uint32_t kind_bit(uint8_t kind)
+{
+	return 1u << kind % 32;
+}
+
+static size_t blocks_size(uint32_t bytes)
+{
+	return (bytes / BLOCK_BYTES + 1) * sizeof(struct rows_block);
+}
+
+static void add_to_block(struct rows *rows, uint32_t offset)
+{
+	struct rows_block *block = &rows->blocks[offset / BLOCK_BYTES];
+	uint8_t kind = record_kind(record_at(rows, offset));
+	if (kind == 0)
+		return;
+	if (block->kinds == 0)
+		block->first = offset;
+	block->kinds |= kind_bit(kind);
 }
 
 uint64_t row_checksum(struct bytes key, struct bytes value)
@@ -96,10 +131,12 @@ void rows_init(struct rows *rows, uint32_t bytes, struct carve *memory)
 	rows->index_mask = SLOTS_FIRST - 1;
 	rows->data = carve(memory, rows->capacity);
 	rows->index = carve(memory, slots * sizeof *rows->index);
+	rows->blocks = carve(memory, blocks_size(rows->capacity));
 }
 
 void rows_clear(struct rows *rows)
 {
+	memset(rows->blocks, 0, blocks_size(rows->used));
 	memset(rows->sums, 0, sizeof rows->sums);
 	memset(rows->index, 0, (rows->index_mask + 1) * sizeof *rows->index);
 	rows->index_mask = SLOTS_FIRST - 1;
@@ -184,6 +221,7 @@ static void bury(struct rows *rows, struct record *r)
 static void squeeze(struct rows *rows)
 {
 	uint32_t to = 0;
+	memset(rows->blocks, 0, blocks_size(rows->used));
 	rows->dirty_count = 0;
 	for (uint32_t from = 0, size; from < rows->used; from += size) {
 		struct record *r = record_at(rows, from);
@@ -195,6 +233,7 @@ static void squeeze(struct rows *rows)
 		if (r->dirty)
 			rows->dirty[rows->dirty_count++] = to;
 		memmove(rows->data + to, rows->data + from, size);
+		add_to_block(rows, to);
 		to += size;
 	}
 	rows->used = to;
@@ -244,6 +283,7 @@ static uint32_t append(struct rows *rows, struct bytes key, struct bytes value)
 	memcpy(record_key(r), key.data, key.size);
 	if (value.size > 0)
 		memcpy(record_value(r), value.data, value.size);
+	add_to_block(rows, offset);
 	rows->used += size;
 	rows->live += size;
 	return offset;
@@ -322,6 +362,23 @@ bool rows_next(const struct rows *rows, uint32_t *cursor, struct bytes *key, str
 		*key = (struct bytes){record_key(r), r->key_size};
 		*value = (struct bytes){record_value(r), r->value_size};
 		return true;
+	}
+	return false;
+}
+
+bool rows_seek_kind(const struct rows *rows, uint8_t kind, uint32_t *cursor)
+{
+	for (uint32_t block = *cursor / BLOCK_BYTES; block <= rows->used / BLOCK_BYTES; block++) {
+		if ((rows->blocks[block].kinds & kind_bit(kind)) == 0)
+			continue;
+		for (uint32_t at = rows->blocks[block].first; at < rows->used && at / BLOCK_BYTES == block;) {
+			struct record *r = record_at(rows, at);
+			if (at >= *cursor && r->state == RECORD_LIVE && record_kind(r) == kind) {
+				*cursor = at;
+				return true;
+			}
+			at += rows_record_size(r->key_size, r->value_size);
+		}
 	}
 	return false;
 }

@@ -18,11 +18,14 @@ struct carve;
 #define ROWS_DIRTY_MAX (512 + MEMBERS_MAX) /* one entry, a seizure, can remove every member */
 #define ROWS_RECORD_MIN 24                 /* bytes that the smallest row takes */
 
+struct rows_block;
+
 struct rows {
 	uint8_t *data;
 	uint32_t capacity, used, live;
 	uint32_t stored; /* `live` without deleted rows: equal on all nodes that applied the same entries */
 	uint32_t *index; /* offset / 8 + 1 of a record, open addressing */
+	struct rows_block *blocks; /* for rows_seek_kind */
 	uint32_t index_mask, slots_max;
 	uint32_t indexed; /* live ones, and deleted ones that the store does not know of */
 	uint32_t count;
@@ -47,8 +50,13 @@ uint32_t rows_record_size(uint32_t key_size, uint32_t value_size);
 /* Would a row of this size fit? */
 bool rows_fit(const struct rows *rows, size_t key_size, size_t value_size);
 
-/* Walks live rows; start with *cursor = 0. Any change between calls may repeat or skip rows. */
+/* Walks live rows; start with *cursor = 0. rows_put and rows_clear invalidate the cursor. */
 bool rows_next(const struct rows *rows, uint32_t *cursor, struct bytes *key, struct bytes *value);
+/*
+ * Advances the cursor so that rows_next returns the next registry row of that kind, whose key starts with 'r' and
+ * `kind`. It reads few other rows. A cursor from before a change is safe, but may repeat or skip rows.
+ */
+bool rows_seek_kind(const struct rows *rows, uint8_t kind, uint32_t *cursor);
 
 /* Checksums detect accidents only. That of several rows is the sum of theirs, in any order. */
 uint64_t row_checksum(struct bytes key, struct bytes value);

@@ -193,12 +193,20 @@ bool gossip_registry(const struct gossip *g, struct bytes key, struct kv_view *o
 	return true;
 }
 
+static bool registry_view(const struct gossip *g, struct bytes key, struct bytes value, struct kv_view *out)
+{
+	struct kv_row row;
+	if (key.data[0] != 'r' || !kv_row_decode(value.data, value.size, (struct arena *)&g->row_arena, &row))
+		return false;
+	*out = (struct kv_view){{key.data + 1, key.size - 1}, row.value, row.version, row.changed_wall};
+	return true;
+}
+
 bool gossip_registry_of(const struct gossip *g, uint8_t kind, uint32_t *cursor, struct kv_view *out)
 {
 	struct bytes key, value;
-	for (uint32_t at = *cursor; rows_next(&g->rows, cursor, &key, &value); at = *cursor) {
-		if (key.size > 1 && key.data[0] == 'r' && key.data[1] == kind && gossip_registry_at(g, &at, out) &&
-		    at == *cursor)
+	while (rows_seek_kind(&g->rows, kind, cursor) && rows_next(&g->rows, cursor, &key, &value)) {
+		if (registry_view(g, key, value, out))
 			return true;
 	}
 	return false;
@@ -208,13 +216,8 @@ bool gossip_registry_at(const struct gossip *g, uint32_t *cursor, struct kv_view
 {
 	struct bytes key, value;
 	while (rows_next(&g->rows, cursor, &key, &value)) {
-		struct kv_row row;
-		if (key.data[0] != 'r' ||
-		    !kv_row_decode(value.data, value.size, (struct arena *)&g->row_arena, &row))
-			continue;
-		*out = (struct kv_view){{key.data + 1, key.size - 1}, row.value, row.version,
-			row.changed_wall};
-		return true;
+		if (registry_view(g, key, value, out))
+			return true;
 	}
 	return false;
 }

@@ -68,8 +68,8 @@ static struct look *look(const struct gossip *g, const struct now *now, node_id 
 static bool next_row(struct look *l, uint32_t *cursor, struct vm_row *out)
 {
 	struct kv_view view;
-	while (gossip_registry_at(l->g, cursor, &view)) {
-		if (view.key.size > 0 && view.key.data[0] == REGISTRY_MACHINE && vm_row_decode(view.value, &l->arena, out))
+	while (gossip_registry_of(l->g, REGISTRY_MACHINE, cursor, &view)) {
+		if (vm_row_decode(view.value, &l->arena, out))
 			return true;
 	}
 	return false;

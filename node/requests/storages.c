@@ -12,10 +12,9 @@ bool storages_next(const struct gossip *g, uint32_t *cursor, struct storage_row 
 {
 	_Alignas(16) uint8_t memory[4096];
 	struct kv_view view;
-	while (gossip_registry_at(g, cursor, &view)) {
+	while (gossip_registry_of(g, REGISTRY_STORAGE, cursor, &view)) {
 		struct arena arena = {memory, sizeof memory, 0};
-		if (view.key.size > 0 && view.key.data[0] == REGISTRY_STORAGE &&
-		    storage_row_decode(view.value, &arena, out))
+		if (storage_row_decode(view.value, &arena, out))
 			return true;
 	}
 	return false;
@@ -25,9 +24,9 @@ bool volumes_next(const struct gossip *g, uint32_t *cursor, struct volume_row *o
 {
 	_Alignas(16) uint8_t memory[2048];
 	struct kv_view view;
-	while (gossip_registry_at(g, cursor, &view)) {
+	while (gossip_registry_of(g, REGISTRY_VOLUME, cursor, &view)) {
 		struct arena arena = {memory, sizeof memory, 0};
-		if (view.key.size > 0 && view.key.data[0] == REGISTRY_VOLUME && volume_row_decode(view.value, &arena, out))
+		if (volume_row_decode(view.value, &arena, out))
 			return true;
 	}
 	return false;

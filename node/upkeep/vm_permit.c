@@ -41,8 +41,8 @@ static bool next_row(struct vm_notes *n, uint32_t *cursor, struct vm_row *out)
 {
 	struct arena arena = {n->memory, sizeof n->memory, 0};
 	struct kv_view view;
-	while (gossip_registry_at(n->body->gossip, cursor, &view)) {
-		if (view.key.size > 0 && view.key.data[0] == REGISTRY_MACHINE && vm_row_decode(view.value, &arena, out))
+	while (gossip_registry_of(n->body->gossip, REGISTRY_MACHINE, cursor, &view)) {
+		if (vm_row_decode(view.value, &arena, out))
 			return true;
 	}
 	return false;

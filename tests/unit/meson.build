@@ -108,6 +108,7 @@ unit_tests = {
   'locks': {'sources': ['gossip/ledger/test_locks.c'], 'deps': [fixture['band'], gossip]},
   'log': {'sources': ['gossip/ledger/test_log.c'], 'deps': [gossip]},
   'rows': {'sources': ['gossip/ledger/test_rows.c'], 'deps': [gossip]},
+  'rows_by_kind': {'sources': ['gossip/ledger/test_rows_by_kind.c'], 'deps': [gossip]},
   'settings': {'sources': ['gossip/ledger/test_settings.c'], 'deps': [gossip]},
   'transaction': {'sources': ['gossip/ledger/test_transaction.c'], 'deps': [fixture['alone'], gossip]},
   'transaction_weak': {'sources': ['gossip/ledger/test_transaction_weak.c'], 'deps': [fixture['alone'], gossip_weakened]},

@@ -10,9 +10,8 @@
 static bool next_managed(const struct gossip *g, uint32_t *cursor, struct drbd_row *out)
 {
 	struct kv_view view;
-	while (gossip_registry_at(g, cursor, &view)) {
-		if (view.key.size > 0 && view.key.data[0] == REGISTRY_DRBD &&
-		    drbd_row_decode(view.value, out))
+	while (gossip_registry_of(g, REGISTRY_DRBD, cursor, &view)) {
+		if (drbd_row_decode(view.value, out))
 			return true;
 	}
 	return false;

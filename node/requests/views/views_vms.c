@@ -90,8 +90,8 @@ static bool gather_rows(struct gathering *a)
 {
 	struct kv_view view;
 	struct vm_row row;
-	for (uint32_t cursor = 0; gossip_registry_at(a->g, &cursor, &view);) {
-		if (view.key.size > 0 && view.key.data[0] == REGISTRY_MACHINE && vm_row_decode(view.value, &a->arena, &row) &&
+	for (uint32_t cursor = 0; gossip_registry_of(a->g, REGISTRY_MACHINE, &cursor, &view);) {
+		if (vm_row_decode(view.value, &a->arena, &row) &&
 		    !add_ours(a, &row))
 			return false;
 	}
