@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/engine/current_plan.h"
 #include "proto/text/text.h"
 
 #define LONG_LOCKS_LEVEL 6
@@ -161,7 +162,8 @@ static int make_plan(const struct preflight_call *call, const struct verb *verb,
 	return status;
 }
 
-int preflight_plan(struct preflight *p, const struct preflight_call *call, struct step_why *why)
+static int check_and_plan(struct preflight *p, const struct preflight_call *call,
+                          struct step_why *why)
 {
 	const struct engine_request *request = call->request;
 	const struct verb *verb = verb_find(call->verbs, request->noun, request->verb);
@@ -197,6 +199,23 @@ int preflight_plan(struct preflight *p, const struct preflight_call *call, struc
 		return status;
 	*why = p->waits_for;
 	return -EINPROGRESS;
+}
+
+static const struct engine_view *planning_view;
+static uint64_t plans_begun;
+
+uint64_t current_plan(const struct engine_view *view)
+{
+	return view == planning_view ? plans_begun : 0;
+}
+
+int preflight_plan(struct preflight *p, const struct preflight_call *call, struct step_why *why)
+{
+	planning_view = call->view;
+	plans_begun++;
+	int status = check_and_plan(p, call, why);
+	planning_view = NULL;
+	return status;
 }
 
 void preflight_send(struct preflight *p, const struct preflight_call *call, preflight_sender *send,

@@ -3,165 +3,11 @@
 #include <errno.h>
 #include <string.h>
 
-#include "actions/storage/decode_cache.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "proto/records/vm.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
-
-#define INTERRUPTED "interrupted/"
-#define KEY_SIZE (REGISTRY_NAME_MAX + 1)
-
-_Static_assert(offsetof(struct disk_list, disks) + DISKS_MAX * sizeof(struct disk_copy) ==
-                   sizeof(struct disk_list),
-               "the cache keeps nothing that follows the disks");
-
-static bool decode_any(const struct engine_view *view, struct bytes value, struct disk_list *out)
-{
-	static struct decode_cache cache;
-	value.size = value.size == 0 ? 0 : strnlen((const char *)value.data, value.size);
-	memset(out, 0, sizeof *out);
-	if (!decode_cache_get(&cache, value, out)) {
-		if (!disk_list_decode(value, out))
-			return false;
-		decode_cache_put(&cache, value, out,
-		                 offsetof(struct disk_list, disks) +
-		                     out->count * sizeof out->disks[0]);
-	}
-	out->source = view_known_as(view, out->source);
-	out->target = view_known_as(view, out->target);
-	out->peer = out->peer != 0 ? view_known_as(view, out->peer) : 0;
-	return true;
-}
-
-static bool decode(const struct engine_view *view, struct bytes value, struct disk_list *out)
-{
-	return decode_any(view, value, out) && !out->interrupted;
-}
-
-static uint64_t number_in(const char *tag)
-{
-	const char *digits = tag + strcspn(tag, "0123456789");
-	uint64_t number;
-	return decimal_scan(&digits, &number) ? number : 0;
-}
-
-static bool is_older(const char *a, const char *b)
-{
-	uint64_t first = number_in(a), second = number_in(b);
-	return first != second ? first < second : strcmp(a, b) < 0;
-}
-
-/* This is much faster than decoding. A quote inside a JSON string is escaped, so it cannot match.
- */
-static bool has_field(struct bytes record, const char *field)
-{
-	return record.size > 0 &&
-	       memmem(record.data, strnlen((const char *)record.data, record.size), field,
-	              strlen(field)) != NULL;
-}
-
-static bool is_whole_snapshot(struct bytes record)
-{
-	return has_field(record, "\"snapshot\":") && !has_field(record, "\"remnant\":");
-}
-
-/* Only the start of a text is compared, as far as JSON writes it unchanged. */
-static bool may_contain(struct bytes record, const char *const *texts)
-{
-	for (; *texts != NULL; texts++) {
-		size_t size = 0;
-		while ((*texts)[size] >= ' ' && strchr("\"\\", (*texts)[size]) == NULL)
-			size++;
-		if (size == 0 || memmem(record.data, record.size, *texts, size) != NULL)
-			return true;
-	}
-	return false;
-}
-
-bool kept_next_about(const struct engine_view *view, uint32_t *cursor, const char *const *texts,
-                     struct disk_list *out)
-{
-	struct registry_row row;
-	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
-		if ((!is_whole_snapshot(row.bytes) || may_contain(row.bytes, texts)) &&
-		    decode(view, row.bytes, out))
-			return true;
-	}
-	return false;
-}
-
-bool kept_next_interrupted(const struct engine_view *view, const char *owner, uint32_t *cursor,
-                           struct disk_list *out)
-{
-	char prefix[KEY_SIZE];
-	struct registry_row row;
-	say(prefix, sizeof prefix, INTERRUPTED "%s", owner);
-	size_t size = strlen(prefix);
-	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
-		if (row.name.size > size && memcmp(row.name.data, prefix, size) == 0 &&
-		    decode_any(view, row.bytes, out))
-			return true;
-	}
-	return false;
-}
-
-bool kept_next_plain(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
-{
-	return kept_next_about(view, cursor, KEPT_TEXTS(NULL), out);
-}
-
-bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
-{
-	return kept_next_about(view, cursor, KEPT_TEXTS(""), out);
-}
-
-/* Without `wanted`, the context is a field that the record must have. */
-static bool next_in_order(const struct engine_view *view, kept_test *wanted, const void *context,
-                          struct disk_list *out)
-{
-	char last[VOLUME_TAG_MAX + 1], next[VOLUME_TAG_MAX + 1];
-	struct registry_row row;
-	memcpy(next, out->tag, sizeof next);
-	do {
-		memcpy(last, next, sizeof last);
-		next[0] = '\0';
-		for (uint32_t cursor = 0;
-		     view->next_row(view->context, REGISTRY_KEPT, &cursor, &row);) {
-			char tag[VOLUME_TAG_MAX + 1] = "";
-			if (row.name.size < sizeof tag)
-				memcpy(tag, row.name.data, row.name.size);
-			if (is_older(last, tag) && (next[0] == '\0' || is_older(tag, next)) &&
-			    (wanted == NULL
-			         ? has_field(row.bytes, context)
-			         : !is_whole_snapshot(row.bytes) && decode(view, row.bytes, out) &&
-			               wanted(view, out, context)))
-				memcpy(next, tag, sizeof next);
-		}
-	} while (next[0] != '\0' && !(kept_find(view, next, out) && strcmp(out->tag, next) == 0));
-	return next[0] != '\0';
-}
-
-bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out)
-{
-	char owner[DISK_OWNER_SIZE + 16];
-	say(owner, sizeof owner, "\"owner\":\"%s\"", guest);
-	return next_in_order(view, NULL, owner, out);
-}
-
-bool kept_next_wanted(const struct engine_view *view, kept_test *wanted, const void *context,
-                      struct disk_list *out)
-{
-	return next_in_order(view, wanted, context, out);
-}
-
-bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out)
-{
-	struct registry_row row;
-	return view->row(view->context, REGISTRY_KEPT, text_bytes(tag), &row) &&
-	       decode(view, row.bytes, out);
-}
 
 bool kept_has_disks(const struct disk_list *kept)
 {
@@ -243,14 +89,6 @@ static bool change_row(struct verb_changes *changes, const char *tag, struct byt
 	return true;
 }
 
-/* Every plan for a guest looks for its interruptions, so their keys suffice to find them. */
-const char *kept_key(const struct disk_list *kept)
-{
-	static char key[KEY_SIZE];
-	say(key, sizeof key, INTERRUPTED "%s/%s", kept->owner, kept->tag);
-	return kept->interrupted ? key : kept->tag;
-}
-
 bool kept_store(struct verb_changes *changes, const struct disk_list *kept, struct bytes state)
 {
 	static uint8_t
@@ -269,11 +107,6 @@ bool kept_change(struct verb_changes *changes, const struct disk_list *kept, boo
 {
 	return deleted ? change_row(changes, kept_key(kept), text_bytes(""))
 	               : kept_store(changes, kept, text_bytes(""));
-}
-
-uint64_t kept_operation(const struct disk_list *kept)
-{
-	return number_in(kept->tag);
 }
 
 const char *kept_deleted_name(const struct disk_list *kept)
@@ -303,11 +136,6 @@ bool kept_was_deleted_as(const struct engine_view *view, const struct disk_list 
 {
 	return name[0] != '\0' && strcmp(name, kept_deleted_name(kept)) == 0 &&
 	       !owner_has_another_name(view, kept, name);
-}
-
-void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1])
-{
-	say(out, VOLUME_TAG_MAX + 1, "essaim-%llu-", (unsigned long long)number_in(title));
 }
 
 bool kept_is_of_operation(const struct disk_list *kept, const char *title)

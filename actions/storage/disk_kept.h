@@ -35,14 +35,27 @@ const char *kept_key(const struct disk_list *kept);
 /* A text that each record contains for which kept_is_of_operation holds. */
 void kept_tag_prefix(const char *title, char out[VOLUME_TAG_MAX + 1]);
 #define KEPT_TEXTS(...) ((const char *const[]){__VA_ARGS__, NULL})
-/*
- * The records of the guest with that UUID, from the oldest to the newest. Start with `out->tag`
- * empty. Each call reads all rows.
- */
-bool kept_next_in_order(const struct engine_view *view, const char *guest, struct disk_list *out);
-/* The same for the records that `wanted` accepts, except whole snapshots. It should accept few. */
 typedef bool kept_test(const struct engine_view *view, const struct disk_list *kept,
                        const void *context);
+/* A position among the records of one guest. One search of the ledger finds KEPT_BATCH of them. */
+#define KEPT_BATCH 64
+struct kept_order {
+	char last[VOLUME_TAG_MAX + 1]; /* Set it to start after that tag. The rest is private. */
+	char owner_field[DISK_OWNER_SIZE + 16];
+	kept_test *wanted;
+	const void *context;
+	char tags[KEPT_BATCH][VOLUME_TAG_MAX + 1];
+	uint32_t count, next;
+	bool complete;
+};
+struct kept_order kept_of_guest(const char *uuid);
+/* From the oldest to the newest. */
+bool kept_next_in_order(const struct engine_view *view, struct kept_order *order,
+                        struct disk_list *out);
+/*
+ * The same for the records that `wanted` accepts, except whole snapshots. Start with `out->tag`
+ * empty. Each call searches the ledger, so it should accept few.
+ */
 bool kept_next_wanted(const struct engine_view *view, kept_test *wanted, const void *context,
                       struct disk_list *out);
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out);

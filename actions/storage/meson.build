@@ -18,6 +18,7 @@ actions_sources += files(
   'drivers/rbd.c',
   'drivers/zfs.c',
   'files_room.c',
+  'kept_search.c',
   'lvm_calls.c',
   'lvm_report.c',
   'lvm_tags.c',

@@ -76,9 +76,9 @@ static const char *give_definition(struct tunnel *t, const char *uuid)
 	struct vm_uuid wanted;
 	struct kv_view view;
 	bool legal = vm_uuid_parse(uuid, &wanted);
-	for (uint32_t cursor = 0; legal && gossip_registry_at(t->all->body->gossip, &cursor, &view);) {
+	for (uint32_t cursor = 0; legal && gossip_registry_of(t->all->body->gossip, REGISTRY_MACHINE, &cursor, &view);) {
 		struct arena arena = {memory, sizeof memory, 0};
-		if (view.key.size == 0 || view.key.data[0] != REGISTRY_MACHINE || !vm_row_decode(view.value, &arena, &row) ||
+		if (!vm_row_decode(view.value, &arena, &row) ||
 		    !vm_uuid_equal(&row.uuid, &wanted))
 			continue;
 		return give_text(t, row.definition);
@@ -109,7 +109,7 @@ static const char *give_snapshot_files(struct tunnel *t, const char *uuid)
 	struct status_view status;
 	gossip_status(t->all->body->gossip, &now, &status);
 	const struct step_context here = {.view = view, .self = status.self};
-	for (record.tag[0] = '\0'; kept_next_in_order(view, uuid, &record);) {
+	for (struct kept_order order = kept_of_guest(uuid); kept_next_in_order(view, &order, &record);) {
 		if (record.source != here.self && record.peer != here.self)
 			continue;
 		bool ready = disks_folders_ready(&here, &record, is_snapshot(&record), &why) == STEP_OK;

@@ -75,8 +75,9 @@ static void follow_later_records(const struct engine_view *view, const struct di
                                  struct trace *trace)
 {
 	static struct disk_list later; /* too large for the stack */
-	memcpy(later.tag, kept->tag, sizeof later.tag);
-	while (kept_next_in_order(view, kept->owner, &later)) {
+	struct kept_order order = kept_of_guest(kept->owner);
+	memcpy(order.last, kept->tag, sizeof order.last);
+	while (kept_next_in_order(view, &order, &later)) {
 		for (uint32_t i = 0; i < later.count && !is_snapshot(&later); i++) {
 			if (leads_to(trace, later.disks[i].id, later.disks[i].from.path)) {
 				*trace = trace_of(&later, i);

@@ -13,9 +13,9 @@ static struct disk_list each; /* large, and used for the length of one call */
 
 /* ---- finding one ---- */
 
-bool snapshot_next(const struct engine_view *view, const char *owner, struct disk_list *out)
+bool snapshot_next(const struct engine_view *view, struct kept_order *order, struct disk_list *out)
 {
-	while (kept_next_in_order(view, owner, out)) {
+	while (kept_next_in_order(view, order, out)) {
 		if (is_snapshot(out) && !out->remnant)
 			return true;
 	}
@@ -26,7 +26,8 @@ bool snapshot_named(const struct engine_view *view, const char *owner, const cha
                     struct disk_list *out)
 {
 	char remnant[VOLUME_TAG_MAX + 1] = "";
-	for (out->tag[0] = '\0'; kept_next_in_order(view, owner, out);) {
+	for (struct kept_order order = kept_of_guest(owner);
+	     kept_next_in_order(view, &order, out);) {
 		if (!is_snapshot(out) || strcmp(out->snapshot, name) != 0)
 			continue;
 		if (!out->remnant)
@@ -144,7 +145,8 @@ uint32_t snapshots_say_left(const struct engine_view *view, const char *owner, n
 	struct engine_member host = {.name = "its old host"};
 	struct step_why line;
 	uint32_t count = 0;
-	for (each.tag[0] = '\0'; from != to && snapshot_next(view, owner, &each);)
+	for (struct kept_order order = kept_of_guest(owner);
+	     from != to && snapshot_next(view, &order, &each);)
 		count += state_of_record(view, &each, &state) &&
 		         snapshot_is_on(view, &each, &state, from) &&
 		         !snapshot_is_on(view, &each, &state, to);
@@ -161,9 +163,9 @@ void snapshots_say_staying(const struct engine_view *view, const char *owner,
                            char text[OPERATION_TEXT_MAX + 1])
 {
 	struct step_why line;
-	each.tag[0] = '\0';
+	struct kept_order order = kept_of_guest(owner);
 	verdict_why(&line, STEP_OK,
 	            "its snapshots stay until you remove them: essaim vm history %s", owner);
-	if (snapshot_next(view, owner, &each))
+	if (snapshot_next(view, &order, &each))
 		say_more(text, OPERATION_TEXT_MAX + 1, line.text);
 }

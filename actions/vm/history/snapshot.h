@@ -24,8 +24,8 @@
 
 /* ---- snapshot.c ---- */
 
-/* That guest's whole snapshots, the oldest first. Start with `out->tag` empty. */
-bool snapshot_next(const struct engine_view *view, const char *owner, struct disk_list *out);
+/* A guest's whole snapshots, the oldest first. */
+bool snapshot_next(const struct engine_view *view, struct kept_order *order, struct disk_list *out);
 /* A remnant only if no whole one has that name. */
 bool snapshot_named(const struct engine_view *view, const char *owner, const char *name,
                     struct disk_list *out);

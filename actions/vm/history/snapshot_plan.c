@@ -87,7 +87,8 @@ static int choose_name(struct planner *p)
 	    : job[0] != '\0' ? job
 	                     : "snapshot",
 	    name == NULL || job[0] != '\0' ? "@" : "");
-	for (other.tag[0] = '\0'; snapshot_next(p->context->view, p->list.owner, &other); count++) {
+	for (struct kept_order order = kept_of_guest(p->list.owner);
+	     snapshot_next(p->context->view, &order, &other); count++) {
 		if (strcmp(other.snapshot, p->list.snapshot) == 0)
 			return REFUSE(p->why, -EEXIST,
 			              "it has a snapshot called '%s' already: choose another name",
@@ -343,7 +344,8 @@ static void add_removals(const struct plan_context *context, const struct vm_row
 	json_t *usable = json_array(); /* for each child after the first */
 	decimal_parse(arguments_get(context->arguments, "keep"), SNAPSHOTS_MAX, &keep);
 	vm_uuid_text(&guest->uuid, owner);
-	for (other.tag[0] = '\0'; snapshot_next(context->view, owner, &other);) {
+	for (struct kept_order order = kept_of_guest(owner);
+	     snapshot_next(context->view, &order, &other);) {
 		if (strcmp(other.job, job_of(context)) != 0 || kept_operation(&other) < job_number)
 			continue;
 		say(title, sizeof title, "removing the older snapshot %s", other.snapshot);

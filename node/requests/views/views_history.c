@@ -220,7 +220,8 @@ static void answer(struct client *client, const json_t *answers)
 	h.answers = answers;
 	json_t *states = json_array(), *namesakes = json_array();
 	bool exists = vm_uuid_parse(h.owner, &uuid) && vm_find_by_uuid(h.view, &uuid, &guest);
-	for (record.tag[0] = '\0'; kept_next_in_order(h.view, h.owner, &record);) {
+	for (struct kept_order order = kept_of_guest(h.owner);
+	     kept_next_in_order(h.view, &order, &record);) {
 		json_array_append_new(states, state_json(&h));
 		state_guest_name(h.view, &record, guest.row.name);
 	}
@@ -245,7 +246,8 @@ void verb_vm_history(struct client *client, const json_t *args)
 	if (!find_guest(client, &h))
 		return;
 	json_t *hosts = json_object();
-	for (record.tag[0] = '\0'; kept_next_in_order(h.view, h.owner, &record);) {
+	for (struct kept_order order = kept_of_guest(h.owner);
+	     kept_next_in_order(h.view, &order, &record);) {
 		const node_id holders[] = {record.source, record.peer};
 		for (size_t i = 0; i < 2 && has_files(&h); i++) {
 			if (view_member_by_id(h.view, holders[i], &host))

@@ -10,13 +10,23 @@
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
 
-static const char *owner_name(const struct engine_view *view, const struct disk_list *kept)
+static json_t *guest_names_by_uuid(const struct engine_view *view)
 {
-	static struct vm_kept machine;
-	struct vm_uuid uuid;
-	if (kept->deleted[0] == '\0' && vm_uuid_parse(kept->owner, &uuid) &&
-	    vm_find_by_uuid(view, &uuid, &machine))
-		return machine.row.name;
+	static struct vm_kept guest; /* too large for the stack */
+	char uuid[VM_UUID_TEXT];
+	json_t *names = json_object();
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &guest);) {
+		vm_uuid_text(&guest.row.uuid, uuid);
+		json_object_set_new(names, uuid, json_string(guest.row.name));
+	}
+	return names;
+}
+
+static const char *owner_name(const json_t *names, const struct disk_list *kept)
+{
+	const char *name = json_text(names, kept->owner);
+	if (kept->deleted[0] == '\0' && name[0] != '\0')
+		return name;
 	return kept_deleted_name(kept)[0] != '\0' ? kept_deleted_name(kept) : kept->owner;
 }
 
@@ -43,8 +53,9 @@ void verb_volume_kept(struct client *client, const json_t *args)
 	json_t *rows = json_array();
 	body_clock_read(&now);
 	const struct engine_view *view = engine_body_view(client->body->engine, &now);
+	json_t *names = guest_names_by_uuid(view);
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
-		const char *owner = owner_name(view, &kept);
+		const char *owner = owner_name(names, &kept);
 		for (uint32_t i = 0; i < kept.count; i++) {
 			struct volume_row volume;
 			if (kept_volume_find(view, &kept, i, &volume))
@@ -58,5 +69,6 @@ void verb_volume_kept(struct client *client, const json_t *args)
 			json_array_append_new(rows, row);
 		}
 	}
+	json_decref(names);
 	client_done(client, json_pack("{s:o}", "kept", rows));
 }

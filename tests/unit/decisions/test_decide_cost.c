@@ -1,12 +1,13 @@
 /* How much of the ledger a plan parses and searches. A slow plan costs the master its lease. */
 #include <stdlib.h>
 
+#include "actions/engine/preflight.h"
 #include "actions/storage/decode_cache.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/release_filter.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
-static size_t allocations, searches;
+static size_t allocations, searches, records_read;
 static const struct engine_view *real_view;
 
 /* Parsing JSON allocates memory. */
@@ -20,6 +21,7 @@ static bool counting_next_row(void *context, enum registry_kind kind, uint32_t *
                               struct registry_row *out)
 {
 	searches += *cursor == 0;
+	records_read += kind == REGISTRY_KEPT;
 	return real_view->next_row(context, kind, cursor, out);
 }
 
@@ -29,7 +31,7 @@ static void count_confirmation(void)
 	counting.next_row = counting_next_row;
 	real_view = view;
 	view = &counting;
-	allocations = searches = 0;
+	allocations = searches = records_read = 0;
 	bool accepted = is_accepted("volume", "confirm");
 	view = real_view;
 	assert_true(accepted);
@@ -94,6 +96,77 @@ static void more_states_need_no_more_searches(void **state)
 	}
 }
 
+static size_t hourly, weekly;
+
+static size_t count_about(const struct engine_view *of, const char *text)
+{
+	size_t count = 0;
+	for (uint32_t cursor = 0; kept_next_about(of, &cursor, KEPT_TEXTS(text), &list);)
+		count++;
+	return count;
+}
+
+static int search_twice(const struct plan_context *context, struct operation_plan *out,
+                        struct step_why *reason)
+{
+	for (int round = 0; round < 2; round++) {
+		assert_int_equal(count_about(context->view, "hourly"), hourly);
+		records_read = 0;
+		assert_int_equal(count_about(context->view, "weekly"), weekly);
+	}
+	assert_int_equal(records_read, weekly + 1);
+	return 0;
+}
+
+/* The last plan has more matches than a search remembers. */
+static void a_plan_does_not_repeat_its_searches(void **state)
+{
+	static const struct verb verb = {.noun = "kept", .verb = "search", .plan = search_twice};
+	static const struct engine_request request = {.noun = "kept", .verb = "search"};
+	static struct operation_plan result;
+	static struct preflight checks;
+	const struct verb_table table = {(const struct verb *const[]){&verb}, 1};
+	begin("");
+	struct engine_view counting = *view;
+	const struct preflight_call call = {&table, &counting, &request, 0, &result};
+	counting.next_row = counting_next_row;
+	real_view = view;
+	for (int i = 1; i <= 1400; i++) {
+		char tag[VOLUME_TAG_MAX + 1];
+		say(tag, sizeof tag, "essaim-%d-0", i);
+		keep_state(tag, web, NULL, NULL);
+		say(list.snapshot, sizeof list.snapshot, "%s", i % 4 == 0 ? "weekly" : "hourly");
+		update_record();
+		weekly += i % 4 == 0;
+		hourly += i % 4 != 0;
+		if (i < 10 || i == 1400)
+			assert_int_equal(preflight_plan(&checks, &call, &why), 0);
+	}
+}
+
+static void one_search_lists_a_batch_of_history(void **state)
+{
+	char tag[VOLUME_TAG_MAX + 1];
+	for (int states = KEPT_BATCH - 1; states <= KEPT_BATCH + 2; states++) {
+		begin("");
+		for (int i = 0; i < states; i++) {
+			say(tag, sizeof tag, "essaim-%d-0", 1 + i * 37 % states);
+			keep_disk(tag, WEB_UUID);
+		}
+		struct engine_view counting = *view;
+		struct kept_order order = kept_of_guest(WEB_UUID);
+		counting.next_row = counting_next_row;
+		real_view = view;
+		searches = 0;
+		for (int number = 1; number <= states; number++) {
+			assert_true(kept_next_in_order(&counting, &order, &list));
+			assert_int_equal(kept_operation(&list), number);
+		}
+		assert_false(kept_next_in_order(&counting, &order, &list));
+		assert_int_equal(searches, 1 + states / KEPT_BATCH);
+	}
+}
+
 static void a_definition_is_parsed_once(void **state)
 {
 	static struct vm_needs parsed, cached;
@@ -142,6 +215,8 @@ int main(void)
 	    cmocka_unit_test(a_plan_decodes_no_snapshot_of_other_guests),
 	    cmocka_unit_test(a_record_is_parsed_once),
 	    cmocka_unit_test(more_states_need_no_more_searches),
+	    cmocka_unit_test(a_plan_does_not_repeat_its_searches),
+	    cmocka_unit_test(one_search_lists_a_batch_of_history),
 	    cmocka_unit_test(a_definition_is_parsed_once),
 	    cmocka_unit_test(a_full_cache_starts_again),
 	    cmocka_unit_test(a_filter_with_too_many_tags_selects_everything),

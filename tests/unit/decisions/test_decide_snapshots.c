@@ -26,7 +26,8 @@ static bool is_any(const struct engine_view *of, const struct disk_list *kept, c
 static void assert_order(const char *owner, const char *expected)
 {
 	char found[64] = "";
-	for (list.tag[0] = '\0'; owner != NULL ? kept_next_in_order(view, owner, &list)
+	struct kept_order order = kept_of_guest(owner != NULL ? owner : "");
+	for (list.tag[0] = '\0'; owner != NULL ? kept_next_in_order(view, &order, &list)
 	                                       : kept_next_wanted(view, is_any, NULL, &list);)
 		say(found + strlen(found), sizeof found - strlen(found), " %d",
 		    (int)kept_operation(&list));
