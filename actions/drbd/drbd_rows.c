@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/decode_cache.h"
 #include "actions/view_names.h"
 #include "proto/text/text.h"
 
@@ -32,17 +33,6 @@ bool drbd_next(const struct engine_view *view, uint32_t *cursor, struct drbd_row
 	return false;
 }
 
-bool drbd_of_volume(const struct engine_view *view, const char *storage, const char *volume,
-                    struct drbd_row *out, uint64_t *out_version)
-{
-	for (uint32_t cursor = 0; drbd_next(view, &cursor, out, out_version);) {
-		if (out->kind == DRBD_PER_DISK && strcmp(out->storage, storage) == 0 &&
-		    strcmp(out->volume, volume) == 0)
-			return true;
-	}
-	return false;
-}
-
 const char *drbd_title(const struct drbd_row *row, char out[DRBD_TITLE_SIZE])
 {
 	if (row->kind == DRBD_PER_DISK)
@@ -52,15 +42,59 @@ const char *drbd_title(const struct drbd_row *row, char out[DRBD_TITLE_SIZE])
 	return out;
 }
 
+static bool is_volume(const struct drbd_row *row, const char *title)
+{
+	char its_title[DRBD_TITLE_SIZE];
+	return row->kind == DRBD_PER_DISK && strcmp(drbd_title(row, its_title), title) == 0;
+}
+
+/*
+ * By STORAGE/VOLUME, which is unique. Each step of a fail-over asks many times for every guest, so
+ * the resource that was found last time is tried first. A search decodes only rows that contain the
+ * name.
+ */
+static bool find_volume(const struct engine_view *view, const char *title, struct drbd_row *out,
+                        uint64_t *out_version)
+{
+	static struct decode_cache last_found;
+	char name[sizeof out->name];
+	struct registry_row row;
+	const char *slash = strrchr(title, '/');
+	if (decode_cache_get(&last_found, text_bytes(title), name) &&
+	    drbd_find(view, name, out, out_version) && is_volume(out, title))
+		return true;
+	for (uint32_t cursor = 0;
+	     slash != NULL && view->next_row(view->context, REGISTRY_DRBD, &cursor, &row);) {
+		if (row.bytes.size == 0 ||
+		    memmem(row.bytes.data, row.bytes.size, slash + 1, strlen(slash + 1)) == NULL ||
+		    !decode(&row, out, out_version) || !is_volume(out, title))
+			continue;
+		decode_cache_put(&last_found, text_bytes(title), out->name, sizeof name);
+		return true;
+	}
+	return false;
+}
+
+bool drbd_of_volume(const struct engine_view *view, const char *storage, const char *volume,
+                    struct drbd_row *out, uint64_t *out_version)
+{
+	char title[DRBD_TITLE_SIZE + 1]; /* A title that is cut matches none. */
+	say(title, sizeof title, "%s/%s", storage, volume);
+	return find_volume(view, title, out, out_version);
+}
+
 bool drbd_of_path(const struct engine_view *view, const char *path, struct drbd_row *out,
                   uint64_t *out_version)
 {
-	char link[sizeof STORAGE_DRBD_LINKS + DRBD_TITLE_SIZE], device[24];
+	static const char links[] = STORAGE_DRBD_LINKS "/", devices[] = "/dev/drbd";
+	char device[24];
+	if (strncmp(path, links, strlen(links)) == 0)
+		return find_volume(view, path + strlen(links), out, out_version);
+	if (strncmp(path, devices, strlen(devices)) != 0)
+		return false;
 	for (uint32_t cursor = 0; drbd_next(view, &cursor, out, out_version);) {
-		say(link, sizeof link, STORAGE_DRBD_LINKS "/%s/%s", out->storage, out->volume);
-		say(device, sizeof device, "/dev/drbd%u", out->minor);
-		if (out->kind == DRBD_PER_DISK &&
-		    (strcmp(path, link) == 0 || strcmp(path, device) == 0))
+		say(device, sizeof device, "%s%u", devices, out->minor);
+		if (out->kind == DRBD_PER_DISK && strcmp(path, device) == 0)
 			return true;
 	}
 	return false;

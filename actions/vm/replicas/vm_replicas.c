@@ -111,15 +111,13 @@ const struct vm_replicas *vm_replicas_of(const struct engine_view *view, const s
 static bool may_use(const struct vm_row *machine, const struct drbd_row *resource)
 {
 	struct vm_uuid owner;
-	size_t length = strlen(resource->volume);
+	char ending[sizeof resource->volume + 1];
 	if (replica_state_owner(resource, &owner))
 		return vm_uuid_equal(&owner, &machine->uuid);
-	for (size_t at = 0; at + length < machine->definition.size; at++) {
-		const char *text = (const char *)machine->definition.data + at;
-		if (text[0] == '/' && memcmp(text + 1, resource->volume, length) == 0)
-			return true;
-	}
-	return false;
+	say(ending, sizeof ending, "/%s", resource->volume);
+	return machine->definition.size > 0 &&
+	       memmem(machine->definition.data, machine->definition.size, ending, strlen(ending)) !=
+	           NULL;
 }
 
 bool vm_uses_replica(const struct engine_view *view, const struct vm_row *machine,

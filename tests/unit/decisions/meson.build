@@ -10,5 +10,7 @@ foreach name : ['access', 'backup', 'confirm', 'copies', 'cost', 'coupling', 'de
     'deps': [world_fixture, coupling, actions]}}
 endforeach
 unit_tests += {
+  'failover_cost': {'sources': files('test_failover_cost.c'),
+    'deps': [world_fixture, coupling, actions, declare_dependency(link_args: '-Wl,--wrap=drbd_row_decode')]},
   'relay_links': {'sources': files('test_relay_links.c'), 'deps': [core_fixture, gossip]},
 }
