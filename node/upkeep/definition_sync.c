@@ -15,6 +15,7 @@
 #include "proto/text/text.h"
 
 #define AGAIN (5 * SECOND)
+#define UNCONFIRMED_MAX 8             /* Other writes of this node need room too. */
 #define NO_CLIENT (UINT64_C(3) << 62) /* nobody waits for the answers */
 
 struct machine {
@@ -22,6 +23,7 @@ struct machine {
 	char name[VM_NAME_MAX + 1];
 	uint64_t digest;
 	uint64_t settled; /* the version of its row for which nothing is left to do */
+	uint64_t asked;   /* the version of its row when the definition was last read */
 	instant not_before;
 	bool io_error;
 };
@@ -75,11 +77,9 @@ static void ask_master(struct body *body, uint64_t version, struct bytes definit
 	                                            .patience = AGAIN}});
 }
 
-static void on_definition(struct body *body, uint64_t version, struct tunnel *none,
-                          struct bytes definition, const char *why)
+static void record(struct body *body, uint64_t version, struct bytes definition)
 {
-	reading = false;
-	if (why[0] != '\0' || !vm_find(view_of(body), reading_name, &kept, NULL))
+	if (!vm_find(view_of(body), reading_name, &kept, NULL))
 		return;
 	struct machine *machine = machine_of(body, &kept.row);
 	if (machine == NULL || vm_digest(definition) == vm_digest(kept.row.definition))
@@ -88,6 +88,32 @@ static void on_definition(struct body *body, uint64_t version, struct tunnel *no
 		ask_master(body, version, definition);
 	else
 		machine->settled = version; /* the doctor reports it */
+}
+
+/* Recent attempts that have failed, or are not committed yet. */
+static uint32_t count_unconfirmed(const struct engine_view *view)
+{
+	struct registry_row row;
+	instant now = body_clock_monotonic();
+	uint32_t count = 0;
+	for (const struct machine *m = machines; m < machines + machine_count; m++)
+		count += now < m->not_before &&
+		         view->row(view->context, REGISTRY_MACHINE, text_bytes(m->name), &row) &&
+		         row.version == m->asked;
+	return count;
+}
+
+/* A script or an upgrade of libvirt changes hundreds of definitions, so the next one follows at
+ * once. */
+static void on_definition(struct body *body, uint64_t version, struct tunnel *none,
+                          struct bytes definition, const char *why)
+{
+	reading = false;
+	if (why[0] != '\0')
+		return;
+	record(body, version, definition);
+	if (count_unconfirmed(view_of(body)) < UNCONFIRMED_MAX)
+		definition_sync_tick(body);
 }
 
 static void compare(struct body *body, const struct engine_view *view, struct machine *machine)
@@ -104,6 +130,7 @@ static void compare(struct body *body, const struct engine_view *view, struct ma
 	} else if (vm_sync_allowed(view, &kept.row)) {
 		vm_uuid_text(&machine->uuid, uuid);
 		memcpy(reading_name, machine->name, sizeof reading_name);
+		machine->asked = row.version;
 		machine->not_before = body_clock_monotonic() + AGAIN;
 		reading = tunnel_ask(body->tunnels, kept.row.node,
 		                     (const char *const[]){"definition", uuid}, 2, on_definition,
@@ -113,11 +140,12 @@ static void compare(struct body *body, const struct engine_view *view, struct ma
 
 void definition_sync_tick(struct body *body)
 {
+	static uint32_t turn; /* Guests whose reads keep failing must not hold up the others. */
 	if (machine_count == 0)
 		return;
 	const struct engine_view *view = view_of(body);
 	for (uint32_t i = 0; i < machine_count && !reading; i++)
-		compare(body, view, &machines[i]);
+		compare(body, view, &machines[turn++ % machine_count]);
 }
 
 void definition_sync_report(struct body *body, const struct vm_seen *list, uint32_t count)
