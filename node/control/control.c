@@ -101,6 +101,8 @@ static void client_overdue(struct client *c)
 	struct body *body = c->body;
 	if (c->asks_host)
 		client_refuse(c, ERROR_NODE_UNREACHABLE, "essaim node list", "no answer in time", "the host has not answered");
+	else if (args_flag(c->args, "dry_run"))
+		client_refuse_answer(c, &(struct answer){.code = ANSWER_UNKNOWN});
 	else
 		client_refuse(c, 4, "essaim status", "no answer in time", "the change may have been made, or may still be made");
 	if (abandon)

@@ -7,6 +7,7 @@
 #include "node/body_clock.h"
 #include "node/commands/fail.h"
 #include "node/control/control_client.h"
+#include "node/control/control_request.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -87,8 +88,12 @@ void client_refuse_answer(struct client *c, const struct answer *answer)
 		refuse_without_master(c, length, text);
 		return;
 	case ANSWER_UNKNOWN:
-		client_refuse(c, 4, "essaim status", "the outcome is unknown", "%.*s", length,
-		              text);
+		if (args_flag(c->args, "dry_run"))
+			client_refuse(c, 4, "essaim status", "no answer in time",
+			              "the master has not answered the dry run");
+		else
+			client_refuse(c, 4, "essaim status", "the outcome is unknown", "%.*s",
+			              length, text);
 		return;
 	case ANSWER_DONE:
 	case ANSWER_REFUSED:

@@ -201,6 +201,8 @@ static void ask(struct client *client, struct engine_request *request)
 		return;
 	}
 	command.value = (struct bytes){bytes, size};
+	if (request->dry_run && client->args == NULL) /* for client_refuse_answer */
+		client->args = json_pack("{s:b}", "dry_run", true);
 	client_ask(client, &command, render_answer);
 }
 
