@@ -40,6 +40,7 @@ from volumes import inventory, volumes  # noqa: E402
 from machines import vms  # noqa: E402
 from container_times import container_template, containers  # noqa: E402
 from machine_failover import machine_failover  # noqa: E402
+from many_guests import many_guests  # noqa: E402
 from migration_drbd import migration_drbd  # noqa: E402
 from migration_pause import migration  # noqa: E402
 from snapshot_lab import snapshot_lab  # noqa: E402
@@ -296,6 +297,7 @@ WORD_ONLY["backup_changes"] = backup_changes
 WORD_ONLY["backup_thin"] = backup_thin
 WORD_ONLY |= {"snapshot": snapshot, "snapshot_lab": snapshot_lab}
 WORD_ONLY["idle_traffic"] = idle_traffic
+WORD_ONLY["many_guests"] = many_guests
 WORD_ONLY["peers_idle"] = lambda: compare_idle(pick(3, 60))
 
 
