@@ -94,6 +94,12 @@ struct sighting {
 	struct step_why *why;
 };
 
+static bool host_says_it_is_off(const struct sighting *s)
+{
+	struct vm_seen present;
+	return vm_described_by_host(s->context, s->row, &present) && !vm_state_alive(present.state);
+}
+
 /* A report may be older than a shutdown. The steps ask the machine's own host again. */
 static bool runs_there(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
@@ -105,7 +111,7 @@ static bool runs_there(void *context, const struct engine_member *node, const st
 	vm_done_lately(s->context->view, vm->name, &vm->uuid, node->name, s->context->now_wall,
 	               last);
 	if (node->id == s->row->node &&
-	    (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0))
+	    (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0 || host_says_it_is_off(s)))
 		return false;
 	verdict_cause(s->why, STEP_FAILED, CAUSE_RUNNING, "it is %s on '%s': essaim vm %s %s",
 	              vm_state_name(vm->state), node->name,

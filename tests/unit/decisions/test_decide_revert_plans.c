@@ -14,7 +14,7 @@ static void a_revert_needs_a_guest_that_is_surely_off(void **state)
 {
 	for (enum form form = WHOLE; form < FORMS; form++) {
 		FOR_VARIANTS("fine unconfirmed other-name running just-stopped runs-elsewhere "
-		             "silent dead failing-over older-silent older-left")
+		             "silent dead failing-over older-silent older-left stale-report")
 		{
 			begin("");
 			migrate(is("older-left") ? GONE : B,
@@ -24,6 +24,8 @@ static void a_revert_needs_a_guest_that_is_surely_off(void **state)
 			guest(C, machine("db", C), VM_RUNNING);
 			if (is("running just-stopped runs-elsewhere dead"))
 				guest(is("runs-elsewhere") ? C : A, web, VM_RUNNING);
+			if (is("stale-report")) /* The host's answer is newer. */
+				guest(A, web, VM_RUNNING)->state = VM_OFF;
 			if (is("just-stopped runs-elsewhere"))
 				store_audit(audit("stop", "web", is("just-stopped") ? "a" : "c"));
 			if (is("silent dead failing-over older-silent"))
@@ -34,7 +36,7 @@ static void a_revert_needs_a_guest_that_is_surely_off(void **state)
 				w.permit_wait[A] = 0;
 				store(web);
 			}
-			assert_only_in("fine just-stopped dead", reverts(form));
+			assert_only_in("fine just-stopped stale-report dead", reverts(form));
 			assert_only_in("older-left", says("no longer a member"));
 			assert_only_in("unconfirmed other-name",
 			               says(form == WHOLE ? "revert web --to 7 --confirm web"
