@@ -116,4 +116,5 @@ weakenable_sources += files(
   'verb_vm_start.c',
   'migration/vm_leave.c',
   'vm_steps.c',
+  'vm_still_runs.c',
 )

@@ -34,8 +34,7 @@ int vm_preflight_clone(const struct plan_context *context, struct step_why *why)
 int vm_preflight_migrate(const struct plan_context *context, struct step_why *why);
 int vm_preflight_evacuate(const struct plan_context *context, struct step_why *why);
 
-/* A dry run asks what the steps would. A real start asks nothing, so a fail-over waits for no host.
- */
+/* Only a dry run asks what the steps would, so that a fail-over does not wait for these answers. */
 int vm_preflight_start(const struct plan_context *context, struct step_why *why);
 int vm_preflight_undefine(const struct plan_context *context, struct step_why *why);
 /* `check` is the step of a power verb that refuses a guest for its state. */

@@ -6,6 +6,7 @@
 
 #include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/network/networks.h"
+#include "actions/vm/vm_still_runs.h"
 #include "proto/text/arguments.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/storage_seen.h"
@@ -27,7 +28,7 @@ struct objections {
 	node_id placed;            /* where it is placed: it may be about to leave that ... */
 	bool left;                 /* ... and surely does not run there */
 	bool shuts_down;           /* it may run there now */
-	instant now_wall;
+	const struct plan_context *plan; /* NULL in a step */
 	struct vm_uuid uuid;
 	struct vm_seen vm; /* vm_described */
 	struct step_why *why;
@@ -162,7 +163,7 @@ static void object_to_bridges(struct objections *o)
 static bool was_just(const struct objections *o, const struct engine_member *node, const struct vm_seen *vm, const char *verb, const char *other)
 {
 	char last[OPERATION_WORD_MAX + 1];
-	vm_done_lately(o->view, vm->name, &vm->uuid, node->name, o->now_wall, last);
+	vm_done_lately(o->view, vm->name, &vm->uuid, node->name, o->plan->now_wall, last);
 	return strcmp(last, verb) == 0 || strcmp(last, other) == 0;
 }
 
@@ -241,7 +242,7 @@ static bool consider(void *context, const struct engine_member *node, const stru
 		snprintf(command, sizeof command, "essaim vm shutdown %s", SHELL_WORD(vm->name));
 		step_why_more(o->why, command, "it is %s on '%s'", vm_state_name(vm->state), node->name);
 		o->why->cause = CAUSE_RUNNING;
-	} else if (node->id != o->placed) {
+	} else if (node->id != o->placed && vm_still_runs(o->plan, node, &vm->uuid)) {
 		snprintf(command, sizeof command, "on %s: virsh shutdown %s", node->name, SHELL_WORD(vm->name));
 		step_why_more(o->why, command, "it is %s on '%s', where it is not placed", vm_state_name(vm->state), node->name);
 		o->why->cause = CAUSE_RUNNING;
@@ -257,6 +258,7 @@ static struct objections *begin(const struct engine_view *view, const struct vm_
 {
 	struct objections *o = &objections;
 	o->view = view;
+	o->plan = NULL;
 	o->uuid = row->uuid;
 	o->placed = row->node;
 	o->left = leave_proof_to_start(view, row) > LEAVE_ASKED;
@@ -277,7 +279,7 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 {
 	struct objections *o = begin(context->view, place->row, why);
 	o->node = place->node;
-	o->now_wall = context->now_wall;
+	o->plan = context;
 	o->shuts_down = place->shuts_down;
 	vm_walk(context->view, consider, o);
 	object_to_storages(o);
@@ -301,7 +303,7 @@ void vm_object_to_migration(const struct plan_context *context, const struct vm_
 	struct objections *o = begin(context->view, place->row, why);
 	o->vm = *vm;
 	o->node = place->node;
-	o->now_wall = context->now_wall;
+	o->plan = context;
 	o->shuts_down = true;
 	attachments_object(o->view, place->row, o->node.id, why);
 	vm_walk(context->view, consider, o);

@@ -36,12 +36,21 @@ bool vm_started_since_boot(const struct engine_view *view, const char *who, cons
 	return false;
 }
 
-/* What is only kept of a machine leaves it as it is. */
+/* These verbs neither start nor stop a guest, and neither define nor remove it. */
+static bool keeps_state(const char *verb)
+{
+	static const char *const names[] = {"set", "keep", "arm", "disarm", "attach", "detach", "snapshot", "remove-snapshot", "confirm"};
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		if (strcmp(verb, names[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
 static bool is_about(const struct audit_row *row, const char *subject, const struct vm_uuid *uuid)
 {
 	char text[VM_UUID_TEXT];
-	bool leaves_it = strcmp(row->verb, "set") == 0 || strcmp(row->verb, "keep") == 0 || strcmp(row->verb, "arm") == 0;
-	if (strcmp(row->noun, "vm") != 0 || leaves_it || strcmp(row->subject, subject) != 0)
+	if (strcmp(row->noun, "vm") != 0 || strcmp(row->subject, subject) != 0 || keeps_state(row->verb))
 		return false;
 	vm_uuid_text(uuid, text);
 	return row->guests[0] == '\0' || strstr(row->guests, text) != NULL; /* Another guest may have the same name. */

@@ -24,6 +24,7 @@
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_activation.h"
 #include "actions/vm/vm_preflight.h"
+#include "actions/vm/vm_still_runs.h"
 #include "proto/text/shell.h"
 
 #define REFUSE(...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), -EINVAL)
@@ -94,24 +95,16 @@ struct sighting {
 	struct step_why *why;
 };
 
-static bool host_says_it_is_off(const struct sighting *s)
-{
-	struct vm_seen present;
-	return vm_described_by_host(s->context, s->row, &present) && !vm_state_alive(present.state);
-}
-
 /* A report may be older than a shutdown. The steps ask the machine's own host again. */
 static bool runs_there(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	const struct sighting *s = context;
-	char last[OPERATION_WORD_MAX + 1];
 	if (!vm_uuid_equal(&vm->uuid, &s->row->uuid) || !vm_state_alive(vm->state) ||
 	    leave_surely_off(s->context->view, node->id))
 		return false;
-	vm_done_lately(s->context->view, vm->name, &vm->uuid, node->name, s->context->now_wall,
-	               last);
-	if (node->id == s->row->node &&
-	    (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0 || host_says_it_is_off(s)))
+	bool stopped = node->id == s->row->node && vm_state_lately(s->context->view, vm, node->name,
+	                                                           s->context->now_wall) == VM_OFF;
+	if (stopped || !vm_still_runs(s->context, node, &vm->uuid))
 		return false;
 	verdict_cause(s->why, STEP_FAILED, CAUSE_RUNNING, "it is %s on '%s': essaim vm %s %s",
 	              vm_state_name(vm->state), node->name,

@@ -4,7 +4,7 @@ world_fixture = declare_dependency(link_with: static_library('world_fixture',
   c_args: strict, build_by_default: false, dependencies: cmocka))
 foreach name : ['access', 'backup', 'confirm', 'copies', 'cost', 'coupling', 'deletion', 'drbd', 'failover', 'guard', 'host', 'maintenance',
   'attachments', 'fast', 'identity', 'kept', 'migration', 'placement', 'proofs', 'protection', 'release', 'restart', 'restore', 'revert_plans',
-  'revert_rows', 'revert_steps', 'snapshots', 'start', 'stop', 'volume_drbd', 'volume_steps', 'volume_users',
+  'revert_rows', 'revert_steps', 'snapshots', 'stale_reports', 'start', 'stop', 'volume_drbd', 'volume_steps', 'volume_users',
   'volumes']
   unit_tests += {'decide_' + name: {'sources': files('test_decide_' + name + '.c'),
     'deps': [world_fixture, coupling, actions]}}

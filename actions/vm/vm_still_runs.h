@@ -1,0 +1,18 @@
+/*
+ * vm_still_runs.h: checks a host's report of a running guest before a plan refuses because of it.
+ * The report can be older than the end of a migration or a shutdown.
+ */
+#ifndef ESSAIM_VM_STILL_RUNS_H
+#define ESSAIM_VM_STILL_RUNS_H
+
+#include "actions/engine/verb.h"
+#include "proto/records/vm.h"
+
+/*
+ * False if that host answers that the guest is off or absent, and true if it cannot answer.
+ * Also false while the answer is awaited: such a plan does not count, and is made again.
+ */
+bool vm_still_runs(const struct plan_context *context, const struct engine_member *host,
+                   const struct vm_uuid *guest);
+
+#endif
