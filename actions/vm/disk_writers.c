@@ -8,6 +8,7 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/vm_rows.h"
+#include "actions/vm/vm_still_runs.h"
 #include "proto/text/shell.h"
 
 struct search {
@@ -49,6 +50,9 @@ static bool is_writer(void *context, const struct engine_member *node, const str
 			continue;
 		if (!vm_state_alive(
 			vm_state_lately(s->context->view, vm, node->name, s->context->now_wall)))
+			return false;
+		if (vm_uuid_equal(&vm->uuid, s->reader) &&
+		    !vm_still_runs(s->context, node, &vm->uuid))
 			return false;
 		verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
 		              "%s is in use by '%s' on '%s': essaim vm shutdown %s", s->path,

@@ -8,6 +8,7 @@
 #include "actions/engine/workflow.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
+#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
@@ -40,9 +41,12 @@ static enum step_verdict must_move(const struct step_context *context,
 	if (!vm_find(context->view, name, &kept, NULL) ||
 	    (back ? kept.row.home : kept.row.node) != node.id)
 		return STEP_SKIP;
-	return vm_seen_at_home(context->view, &kept.row, &vm) && !vm_state_alive(vm.state)
-	           ? STEP_SKIP
-	           : STEP_OK;
+	if (!vm_seen_at_home(context->view, &kept.row, &vm) || vm_state_alive(vm.state))
+		return STEP_OK;
+	bool just_started =
+	    view_member_by_id(context->view, kept.row.node, &node) &&
+	    vm_state_alive(vm_state_lately(context->view, &vm, node.name, context->now_wall));
+	return just_started ? STEP_OK : STEP_SKIP;
 }
 
 static bool note_running(void *context, const struct engine_member *node, const struct vm_seen *vm)

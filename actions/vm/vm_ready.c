@@ -226,10 +226,31 @@ static void object_to_plain_move(struct objections *o, const struct vm_row *row)
 		step_why_more(o->why, command, "its definition was changed in libvirt, and the cluster has not recorded that");
 }
 
+/* What `consider` has seen. It saves decoding a page of a report for each guest, and may be incomplete. */
+#define CONSIDERED_MAX 2048
+static struct {
+	node_id node;
+	struct vm_uuid uuid;
+} considered[CONSIDERED_MAX];
+static uint32_t considered_count;
+
+static bool was_considered(const struct vm_row *row)
+{
+	for (uint32_t i = 0; i < considered_count; i++) {
+		if (considered[i].node == row->node && vm_uuid_equal(&considered[i].uuid, &row->uuid))
+			return true;
+	}
+	return false;
+}
+
 static bool consider(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct objections *o = context;
 	char command[SHELL_WORD_SIZE + NAME_MAX_SIZE + 32];
+	if (considered_count < CONSIDERED_MAX) {
+		considered[considered_count].node = node->id;
+		considered[considered_count++].uuid = vm->uuid;
+	}
 	if (!vm_uuid_equal(&vm->uuid, &o->uuid)) {
 		object_to_disks(o, node, vm);
 	} else if (!vm_state_alive(vm->state)) {
@@ -250,6 +271,21 @@ static bool consider(void *context, const struct engine_member *node, const stru
 	return false;
 }
 
+/* A guest that was just defined or moved may run before its host reports it. */
+static void object_to_unreported(struct objections *o)
+{
+	static struct vm_kept kept; /* Both are too large for the stack. */
+	static struct vm_seen other;
+	struct engine_member host;
+	for (uint32_t cursor = 0; vm_next(o->view, &cursor, &kept);) {
+		if (vm_uuid_equal(&kept.row.uuid, &o->uuid) || was_considered(&kept.row) || !view_member_by_id(o->view, kept.row.node, &host) ||
+		    host.state == UNREACHABLE || vm_seen_at_home(o->view, &kept.row, &other))
+			continue;
+		vm_described(o->view, &kept.row, &other);
+		object_to_disks(o, &host, &other);
+	}
+}
+
 /* ---- all ---- */
 
 static struct objections objections;
@@ -259,6 +295,7 @@ static struct objections *begin(const struct engine_view *view, const struct vm_
 	struct objections *o = &objections;
 	o->view = view;
 	o->plan = NULL;
+	considered_count = 0;
 	o->uuid = row->uuid;
 	o->placed = row->node;
 	o->left = leave_proof_to_start(view, row) > LEAVE_ASKED;
@@ -282,6 +319,7 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 	o->plan = context;
 	o->shuts_down = place->shuts_down;
 	vm_walk(context->view, consider, o);
+	object_to_unreported(o);
 	object_to_storages(o);
 	vm_object_to_replicas(o->view, place->row, o->node.id, false, why);
 	vm_object_to_internal_disks(o->view, &o->vm, o->node.id, why);

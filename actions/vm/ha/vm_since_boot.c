@@ -39,7 +39,7 @@ bool vm_started_since_boot(const struct engine_view *view, const char *who, cons
 /* These verbs neither start nor stop a guest, and neither define nor remove it. */
 static bool keeps_state(const char *verb)
 {
-	static const char *const names[] = {"set", "keep", "arm", "disarm", "attach", "detach", "snapshot", "remove-snapshot", "confirm"};
+	static const char *const names[] = {"set", "keep", "arm", "disarm", "attach", "detach", "snapshot"};
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		if (strcmp(verb, names[i]) == 0)
 			return true;
@@ -56,6 +56,13 @@ static bool is_about(const struct audit_row *row, const char *subject, const str
 	return row->guests[0] == '\0' || strstr(row->guests, text) != NULL; /* Another guest may have the same name. */
 }
 
+/* A migration of a running guest starts it on the target, which is the node in its subject. */
+static const char *effect_of(const struct audit_row *row)
+{
+	const char *state = strcmp(row->verb, "migrate") == 0 ? arguments_get(&row->arguments, "state") : NULL;
+	return state != NULL && strcmp(state, vm_state_name(VM_RUNNING)) == 0 ? "start" : row->verb;
+}
+
 void vm_done_lately(const struct engine_view *view, const char *name, const struct vm_uuid *uuid, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1])
 {
 	char subject[OPERATION_SUBJECT_MAX + 1]; /* as vm_plan.c has it */
@@ -67,7 +74,7 @@ void vm_done_lately(const struct engine_view *view, const char *name, const stru
 		if (row.audit->number <= last || row.audit->state != OPERATION_DONE || !is_about(row.audit, subject, uuid))
 			continue;
 		last = row.audit->number;
-		say(out, OPERATION_WORD_MAX + 1, "%s", row.audit->ended_wall + LATELY > now_wall ? row.audit->verb : "");
+		say(out, OPERATION_WORD_MAX + 1, "%s", row.audit->ended_wall + LATELY > now_wall ? effect_of(row.audit) : "");
 	}
 }
 

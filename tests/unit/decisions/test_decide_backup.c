@@ -51,6 +51,17 @@ static void the_audit_log_is_not_read_for_each_guest(void **state)
 	assert_int_equal(scans_beside(10), alone);
 }
 
+static void a_guest_is_no_writer_on_a_host_that_it_has_left(void **state)
+{
+	FOR_VARIANTS("left runs")
+	{
+		begin_dry_run();
+		guest(B, web, VM_RUNNING);
+		truth[B].description = is("left") ? "{}" : NULL;
+		assert_only_in("left", is_accepted("backup", "run"));
+	}
+}
+
 static void only_a_guest_that_runs_now_is_a_writer(void **state)
 {
 	FOR_VARIANTS("off running alias just-started just-stopped")
@@ -71,6 +82,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_audit_log_is_not_read_for_each_guest),
 	    cmocka_unit_test(only_a_guest_that_runs_now_is_a_writer),
+	    cmocka_unit_test(a_guest_is_no_writer_on_a_host_that_it_has_left),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* A command follows another so quickly that a host's report still shows the guest as running. */
+/* A command follows another so quickly that a host's report does not show the first one's result.
+ */
 #include "actions/vm/ha/vm_since_boot.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
@@ -28,7 +29,7 @@ static void the_former_host_is_asked_whether_the_guest_still_runs(void **state)
 static void an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop(void **state)
 {
 	for (int starts = 0; starts < 2; starts++) {
-		FOR_VARIANTS("snapshot remove-snapshot confirm attach detach disarm")
+		FOR_VARIANTS("snapshot attach detach disarm")
 		{
 			char verb[OPERATION_WORD_MAX + 1];
 			begin("");
@@ -43,11 +44,60 @@ static void an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop(void **state)
 	}
 }
 
+static void note_migration(const char *name, const char *target, const char *state)
+{
+	struct audit_row *row = audit("migrate", name, target);
+	arguments_add(&row->arguments, "state", state);
+	store_audit(row);
+}
+
+static void a_disk_is_in_use_before_the_host_reports_its_user(void **state)
+{
+	for (int reported = 0; reported < 2; reported++) {
+		FOR_VARIANTS("off started migrated migrated-off other-disk")
+		{
+			begin(DISK("/vms/web"));
+			struct vm_row *db = machine("db", C);
+			equip(db, is("other-disk") ? DISK("/vms/db") : DISK("/vms/web"));
+			if (reported)
+				guest(C, db, VM_OFF);
+			if (is("started other-disk"))
+				store_audit(audit("start", "db", "c"));
+			if (is("migrated migrated-off"))
+				note_migration("db", "c", is("migrated") ? "running" : "off");
+			arguments_add(&op->arguments, "name", "web");
+			assert_only_in("started migrated", !is_accepted("vm", "start"));
+			assert_only_in("started migrated", says("is in use by"));
+		}
+	}
+}
+
+static void an_evacuation_does_not_skip_a_guest_that_has_just_started(void **state)
+{
+	FOR_VARIANTS("off started migrated")
+	{
+		struct engine_request child = {.noun = "vm", .verb = "migrate"};
+		begin("");
+		if (is("started"))
+			store_audit(audit("start", "web", "a"));
+		if (is("migrated"))
+			note_migration("web", "a", "running");
+		arguments_add(&op->arguments, "name", "a");
+		arguments_add(&child.arguments, "name", "web");
+		const struct step_context step = {
+		    .view = view, .operation = op, .now_wall = w.now.wall};
+		assert_only_in("off",
+		               verb_evacuate_workflow.workflow(&step, &child, &why) == STEP_SKIP);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_former_host_is_asked_whether_the_guest_still_runs),
 	    cmocka_unit_test(an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop),
+	    cmocka_unit_test(a_disk_is_in_use_before_the_host_reports_its_user),
+	    cmocka_unit_test(an_evacuation_does_not_skip_a_guest_that_has_just_started),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
