@@ -56,8 +56,10 @@ def member_life(clusters):
     c[2].crash()
     expect(wait_event(c, 1, "member-fail", "n2", reason="unreachable")["member"]["tags"] == wanted, "with tags")
     expect(names(c, "--tag", "role", "--state", "reachable,suspect") == [], "the state filter")
-    code = wait_for(lambda: [e["finding"]["code"] for e in handled(c, 1, "finding-open")
-                             if e["finding"]["about"] == "n2"], "a finding")[0]
+
+    def findings(event):
+        return [e["finding"]["code"] for e in handled(c, 1, event) if e["finding"]["about"] == "n2"]
+    wait_for(lambda: "UNREACHABLE" in findings("finding-open"), "a finding")
     c.essaim(1, "event", "send", "late")
     c[2].settings = joining + "tags = role=cache, zone=a"
     c[2].start()
@@ -65,7 +67,7 @@ def member_life(clusters):
     wait_event(c, 2, "user", name="late")
     wanted = {"role": "cache", "note": "a, b=é"}
     wait_for(lambda: tags(c, 1, "n2") == wanted, "only the changes of essaim.conf are applied")
-    wait_for(lambda: code in [e["finding"]["code"] for e in handled(c, 1, "finding-close")], "the finding closes")
+    wait_for(lambda: "UNREACHABLE" in findings("finding-close"), "the finding closes")
 
     c.essaim(2, "node", "rekey", "--yes", "--timeout", "50s")
     c.wait_whole()
