@@ -143,6 +143,7 @@ def ext4(clusters: list[Any]) -> None:
     v.run("backup", "run", "web", "--label", "tar")
     v.run("vm", "start", "web")
     v.run("backup", "run", "web", "--label", "pieces", "--incremental")
+    v.run("vm", "stop", "web")  # It runs an empty boot sector, which takes a whole core.
     expect([(v.manifest(one)["format"], "disks" in one) for one in v.listed()] == [(2, True), (1, True), (1, False)],
            "the backups are of three kinds")
 
