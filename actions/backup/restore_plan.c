@@ -17,7 +17,6 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/placement_rule.h"
-#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
@@ -28,6 +27,7 @@
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_preflight.h"
+#include "actions/vm/vm_still_runs.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -60,8 +60,7 @@ static const char *given(const struct restorer *r, const char *name)
 static int check_off(struct restorer *r)
 {
 	const struct vm_row *row = r->place.row;
-	if (vm_state_alive(vm_state_lately(r->context->view, &r->present, r->place.node.name,
-	                                   r->context->now_wall))) {
+	if (vm_state_alive(vm_state_checked(r->context, &r->place.node, &r->present))) {
 		verdict_cause(r->why, STEP_FAILED, CAUSE_RUNNING,
 		              "it is running: essaim vm shutdown %s", SHELL_WORD(row->name));
 		return -EBUSY;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "actions/vm/driver.h"
+#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/vm_preflight.h"
 
 bool vm_still_runs(const struct plan_context *context, const struct engine_member *host,
@@ -22,4 +23,13 @@ bool vm_still_runs(const struct plan_context *context, const struct engine_membe
 		return status != -EINPROGRESS;
 	enum driver_answer found = driver_read(answer, &present);
 	return found == DRIVER_VM ? vm_state_alive(present.state) : found != DRIVER_NONE;
+}
+
+enum vm_state vm_state_checked(const struct plan_context *context, const struct engine_member *host,
+                               const struct vm_seen *reported)
+{
+	enum vm_state state =
+	    vm_state_lately(context->view, reported, host->name, context->now_wall);
+	bool assumed = vm_state_alive(state) && !vm_state_alive(reported->state);
+	return assumed && !vm_still_runs(context, host, &reported->uuid) ? reported->state : state;
 }

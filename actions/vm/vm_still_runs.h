@@ -15,4 +15,8 @@
 bool vm_still_runs(const struct plan_context *context, const struct engine_member *host,
                    const struct vm_uuid *guest);
 
+/* As vm_state_lately, but the host is asked about a recent start that its report does not show. */
+enum vm_state vm_state_checked(const struct plan_context *context, const struct engine_member *host,
+                               const struct vm_seen *reported);
+
 #endif

@@ -19,7 +19,6 @@
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
@@ -29,6 +28,7 @@
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/vm_preflight.h"
+#include "actions/vm/vm_still_runs.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -120,8 +120,7 @@ static int check_machine(const struct deletion *d, const struct vm_seen *vm, str
 	bool awaits_answers = d->context->preflight != NULL && d->context->preflight->waits;
 	if (planned != NULL && !awaits_answers && strcmp(planned, digest) != 0)
 		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
-	enum vm_state state =
-	    vm_state_lately(d->context->view, vm, d->place.node.name, d->context->now_wall);
+	enum vm_state state = vm_state_checked(d->context, &d->place.node, vm);
 	if (vm_state_alive(state)) {
 		verdict_cause(why, STEP_FAILED, CAUSE_RUNNING, "it is %s: essaim vm shutdown %s",
 		              vm_state_name(state), SHELL_WORD(row->name));

@@ -91,6 +91,18 @@ static void an_evacuation_does_not_skip_a_guest_that_has_just_started(void **sta
 	}
 }
 
+static void a_guest_that_went_off_right_after_a_migration_can_be_deleted(void **state)
+{
+	FOR_VARIANTS("off runs")
+	{
+		begin("")->state = is("off") ? VM_OFF : VM_RUNNING;
+		note_migration("web", "a", "running");
+		arguments_add(&op->arguments, "name", "web");
+		arguments_add(&op->arguments, "confirm", "web");
+		assert_only_in("off", is_accepted("vm", "delete"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -98,6 +110,7 @@ int main(void)
 	    cmocka_unit_test(an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop),
 	    cmocka_unit_test(a_disk_is_in_use_before_the_host_reports_its_user),
 	    cmocka_unit_test(an_evacuation_does_not_skip_a_guest_that_has_just_started),
+	    cmocka_unit_test(a_guest_that_went_off_right_after_a_migration_can_be_deleted),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
