@@ -39,10 +39,11 @@ class EverydaySite(StackSite):
 
     def checksum(self, volume: str, skip: int = 0) -> str:
         storage, name = volume.split("/")
-        script = f"tail -c +{skip + 1} {PATHS[storage].format(name)} | sha256sum | cut -c1-64"
-        if storage == "mirror" and self.state("b", self.resource(volume, "b"))["role"] != "Primary":
-            return str(self.as_primary("b", self.resource(volume, "b"), script))
-        return str(self.sh("b", script))
+        script = f"(tail -c +{skip + 1} | sha256sum | cut -c1-64) <{PATHS[storage].format(name)}"
+        if storage != "mirror":
+            return str(self.sh("b", script))
+        status, output = self.b.try_(script)  # The role is not asked first, because a demotion may be under way.
+        return str(output.strip() if status == 0 else self.as_primary("b", self.resource(volume, "b"), script))
 
     def disks(self, name: str) -> list[str]:
         listed = self.sh("b", f"virsh -q -c qemu:///system domblklist {name}")
