@@ -24,6 +24,8 @@ def all_storages(lab: BackupSite) -> None:
     for path in lab.disks("web")[1:]:
         lab.sh("b", f"blkdiscard -fz {path}; dd if=/dev/urandom of={path} bs=4k count=100 seek=300 conv=fsync")
     wanted = [lab.checksum(volume) for volume in ("thin/web-disk2", "fast/web-disk3")]
+    shown = lab.run("vm show web")
+    expect("thin/web-disk2" in shown and "fast/web-disk3" in shown, f"storages of one group are told apart: {shown}")
     lab.run("vm start web")
     lab.counts(PATHS["mirror"].format("web"))
     lab.run("backup run web --label running")

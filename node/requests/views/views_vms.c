@@ -12,6 +12,7 @@
 
 #include "actions/backup/last_backup.h"
 #include "actions/storage/disk_list.h"
+#include "actions/storage/volume_rows.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/replicas/fast_failover.h"
@@ -153,10 +154,18 @@ static json_int_t age_json(duration age)
 static void title_disk(const struct gathering *a, node_id node, const char *source, char out[DISK_TITLE_MAX + 1])
 {
 	struct storage_row storage;
+	struct volume_row volume;
+	char title[DISK_TITLE_MAX + 1];
 	out[0] = '\0';
 	for (uint32_t cursor = 0; disk_source_is_legal(source) && storages_next(a->g, &cursor, &storage);) {
-		if (storage_on(&storage, node) && disk_title(&storage, source, out))
-			return;
+		if (!storage_on(&storage, node) || !disk_title(&storage, source, title))
+			continue;
+		/* Several storages can use one volume group. The volume's record then decides. */
+		const char *slash = strchr(title, '/');
+		bool is_volume = slash != NULL && strlen(slash + 1) < sizeof volume.name;
+		if (out[0] == '\0' || (is_volume && volume_find(engine_body_view(a->body->engine, &a->now), storage.name, slash + 1,
+		                                                storage.shared ? 0 : node, &volume, NULL)))
+			memcpy(out, title, sizeof title);
 	}
 }
 
