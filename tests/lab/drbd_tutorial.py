@@ -61,7 +61,9 @@ def resource(host, volume):
 
 
 def await_roles(host, volume, roles):
-    wait_for(lambda: host.sh(f"drbdadm role {resource(host, volume)}").strip() == roles, f"{volume} is {roles}", step=2)
+    """The command fails while essaim restarts the resource, as it may after an interrupted migration."""
+    wait_for(lambda: host.try_(f"drbdadm role {resource(host, volume)}")[1].strip() == roles, f"{volume} is {roles}",
+             step=2)
 
 
 def await_machines(site, names, **wanted):
