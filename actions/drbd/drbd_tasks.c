@@ -278,6 +278,8 @@ static enum drbd_task urgent_task(const struct drbd_situation *s, const struct d
 {
 	if (keeps_peer_out(s, p) && !s->local.standalone && !s->local.in_sync)
 		return DRBD_TASK_HOLD_OFF;
+	if (s->row->disconnected) /* The administrator may still choose either copy. */
+		return DRBD_TASK_NONE;
 	bool unused = !s->machine_runs && !s->machine_busy && !s->locked && s->row->recovery == 0;
 	bool superseded = s->has_master && self_outdated(s) && !peer_outdated(s);
 	return s->row->kind == DRBD_PER_DISK && unused && superseded && s->local.went_alone &&

@@ -200,7 +200,7 @@ static void a_peer_that_somebody_needs_is_not_dropped(void **state)
 
 static void only_an_unused_and_superseded_copy_is_rewound(void **state)
 {
-	for (int obstacle = 0; obstacle < 9; obstacle++) {
+	for (int obstacle = 0; obstacle < 10; obstacle++) {
 		set_up(state);
 		set_connected(false);
 		situation.split = situation.diverged = situation.local.went_alone = true;
@@ -212,6 +212,7 @@ static void only_an_unused_and_superseded_copy_is_rewound(void **state)
 		situation.machine_busy = obstacle == 6;
 		situation.locked = obstacle == 7;
 		situation.has_master = obstacle != 8;
+		row.disconnected = obstacle == 9;
 		assert_int_equal(seconds_until(DRBD_TASK_REWIND) >= 0, obstacle == 0);
 	}
 	assert_false(drbd_generation_is_empty(&(struct drbd_local){0}, 4096, false));
