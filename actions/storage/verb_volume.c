@@ -214,7 +214,7 @@ static int rehearse_snapshot(const struct plan_context *context, struct step_why
 	struct volume_place place;
 	if (!context->preflight->request.dry_run || volume_place_of(context, &place, why) != 0 || storage_is_thick(&place.storage))
 		return 0;
-	return volume_closed(context->view, &place, why) == 0 ? 0 : -ETXTBSY;
+	return volume_closed(context, &place, why) == 0 ? 0 : -ETXTBSY;
 }
 
 static int plan_snapshot(const struct plan_context *context, struct operation_plan *out, struct step_why *why)

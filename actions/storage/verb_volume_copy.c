@@ -28,7 +28,7 @@ static int find_source(const struct plan_context *context, struct volume_place *
 	int status = volume_place_of(context, out, why);
 	if (status == 0)
 		status = list.move ? volume_may_go(context, out, DISK_IS_DELETED, why)
-		                   : volume_closed(context->view, out, why);
+		                   : volume_closed(context, out, why);
 	list.checked = list.move && disks_were_checked(context);
 	if (status == -EBUSY && list.move)
 		say_more(why->text, sizeof why->text,

@@ -18,8 +18,8 @@ bool volume_lock_disk(const struct volume_place *place, const char *name, struct
 /* -EINVAL if a machine has its UEFI variables in the volume: their size is fixed. */
 int volume_may_grow(const struct engine_view *view, const struct volume_place *place,
                     struct step_why *why);
-/* -EBUSY if a machine that has the volume was running or paused at its host's last report. */
-int volume_closed(const struct engine_view *view, const struct volume_place *place,
+/* -EBUSY if a machine that has the volume may be running or paused. */
+int volume_closed(const struct plan_context *context, const struct volume_place *place,
                   struct step_why *why);
 
 struct vm_uuid;

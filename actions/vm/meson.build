@@ -117,4 +117,5 @@ weakenable_sources += files(
   'migration/vm_leave.c',
   'vm_steps.c',
   'vm_still_runs.c',
+  'vm_unreported.c',
 )

@@ -7,6 +7,7 @@
 #include "actions/vm/replicas/fast_failover.h"
 #include "actions/vm/network/networks.h"
 #include "actions/vm/vm_still_runs.h"
+#include "actions/vm/vm_unreported.h"
 #include "proto/text/arguments.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/storage_seen.h"
@@ -159,14 +160,6 @@ static void object_to_bridges(struct objections *o)
 	}
 }
 
-/* Was one of these two done with that machine a moment ago? */
-static bool was_just(const struct objections *o, const struct engine_member *node, const struct vm_seen *vm, const char *verb, const char *other)
-{
-	char last[OPERATION_WORD_MAX + 1];
-	vm_done_lately(o->view, vm->name, &vm->uuid, node->name, o->plan->now_wall, last);
-	return strcmp(last, verb) == 0 || strcmp(last, other) == 0;
-}
-
 static bool is_outdated(const struct objections *o, const struct engine_member *node, const struct vm_seen *vm)
 {
 	static struct vm_kept kept; /* large, and used for the length of one call */
@@ -180,7 +173,7 @@ static void object_to_disks(struct objections *o, const struct engine_member *no
 	char command[SHELL_WORD_SIZE + 32];
 	const char *disk = disk_in_common(o->view, &o->vm, other, node->id == o->node.id);
 	if (disk == NULL || is_outdated(o, node, other) || /* whatever it said last */
-	    (!vm_state_alive(other->state) && !was_just(o, node, other, "start", "resume")))
+	    !vm_may_hold_disks(o->plan, node, other))
 		return;
 	snprintf(command, sizeof command, "essaim vm show %s", SHELL_WORD(other->name));
 	step_why_more(o->why, command, "its disk %.200s is in use by '%s' on '%s'", disk, other->name, node->name);
@@ -226,38 +219,18 @@ static void object_to_plain_move(struct objections *o, const struct vm_row *row)
 		step_why_more(o->why, command, "its definition was changed in libvirt, and the cluster has not recorded that");
 }
 
-/* What `consider` has seen. It saves decoding a page of a report for each guest, and may be incomplete. */
-#define CONSIDERED_MAX 2048
-static struct {
-	node_id node;
-	struct vm_uuid uuid;
-} considered[CONSIDERED_MAX];
-static uint32_t considered_count;
-
-static bool was_considered(const struct vm_row *row)
-{
-	for (uint32_t i = 0; i < considered_count; i++) {
-		if (considered[i].node == row->node && vm_uuid_equal(&considered[i].uuid, &row->uuid))
-			return true;
-	}
-	return false;
-}
-
 static bool consider(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct objections *o = context;
 	char command[SHELL_WORD_SIZE + NAME_MAX_SIZE + 32];
-	if (considered_count < CONSIDERED_MAX) {
-		considered[considered_count].node = node->id;
-		considered[considered_count++].uuid = vm->uuid;
-	}
 	if (!vm_uuid_equal(&vm->uuid, &o->uuid)) {
 		object_to_disks(o, node, vm);
 	} else if (!vm_state_alive(vm->state)) {
 		return false;
 	} else if (is_outdated(o, node, vm) || (node->id == o->placed && o->left)) {
 		return false;
-	} else if (node->id == o->placed && node->id != o->node.id && (o->shuts_down || was_just(o, node, vm, "shutdown", "stop"))) {
+	} else if (node->id == o->placed && node->id != o->node.id &&
+	           (o->shuts_down || vm_state_lately(o->view, vm, node->name, o->plan->now_wall) == VM_OFF)) {
 		return false; /* that host is asked, and refuses if it runs */
 	} else if (node->id == o->placed && node->id != o->node.id) {
 		snprintf(command, sizeof command, "essaim vm shutdown %s", SHELL_WORD(vm->name));
@@ -271,21 +244,6 @@ static bool consider(void *context, const struct engine_member *node, const stru
 	return false;
 }
 
-/* A guest that was just defined or moved may run before its host reports it. */
-static void object_to_unreported(struct objections *o)
-{
-	static struct vm_kept kept; /* Both are too large for the stack. */
-	static struct vm_seen other;
-	struct engine_member host;
-	for (uint32_t cursor = 0; vm_next(o->view, &cursor, &kept);) {
-		if (vm_uuid_equal(&kept.row.uuid, &o->uuid) || was_considered(&kept.row) || !view_member_by_id(o->view, kept.row.node, &host) ||
-		    host.state == UNREACHABLE || vm_seen_at_home(o->view, &kept.row, &other))
-			continue;
-		vm_described(o->view, &kept.row, &other);
-		object_to_disks(o, &host, &other);
-	}
-}
-
 /* ---- all ---- */
 
 static struct objections objections;
@@ -295,7 +253,6 @@ static struct objections *begin(const struct engine_view *view, const struct vm_
 	struct objections *o = &objections;
 	o->view = view;
 	o->plan = NULL;
-	considered_count = 0;
 	o->uuid = row->uuid;
 	o->placed = row->node;
 	o->left = leave_proof_to_start(view, row) > LEAVE_ASKED;
@@ -318,8 +275,7 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 	o->node = place->node;
 	o->plan = context;
 	o->shuts_down = place->shuts_down;
-	vm_walk(context->view, consider, o);
-	object_to_unreported(o);
+	vm_walk_with_unreported(context->view, consider, o);
 	object_to_storages(o);
 	vm_object_to_replicas(o->view, place->row, o->node.id, false, why);
 	vm_object_to_internal_disks(o->view, &o->vm, o->node.id, why);
@@ -344,7 +300,7 @@ void vm_object_to_migration(const struct plan_context *context, const struct vm_
 	o->plan = context;
 	o->shuts_down = true;
 	attachments_object(o->view, place->row, o->node.id, why);
-	vm_walk(context->view, consider, o);
+	vm_walk_with_unreported(context->view, consider, o);
 	object_to_storages(o);
 	object_to_bridges(o);
 }

@@ -19,4 +19,12 @@ bool vm_still_runs(const struct plan_context *context, const struct engine_membe
 enum vm_state vm_state_checked(const struct plan_context *context, const struct engine_member *host,
                                const struct vm_seen *reported);
 
+/*
+ * Asks the host whether the guest runs or is paused, whatever it has reported. If it cannot answer,
+ * its report must say "off", and be clearly newer than the last start. False while the answer is
+ * awaited. This is expensive, so compare the disks first.
+ */
+bool vm_may_hold_disks(const struct plan_context *context, const struct engine_member *host,
+                       const struct vm_seen *reported);
+
 #endif

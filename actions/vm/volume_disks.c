@@ -18,6 +18,8 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/vm_preflight.h"
+#include "actions/vm/vm_still_runs.h"
+#include "actions/vm/vm_unreported.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -268,16 +270,16 @@ static bool holds_open(void *context, const struct engine_member *node, const st
 {
 	struct search *s = context;
 	const char *reason;
-	if (!reaches(s, node->id) || !vm_state_alive(vm->state) || leave_surely_off(s->view, node->id) ||
-	    disk_use_by(vm, s->path, &reason) != DISK_USED)
+	if (!reaches(s, node->id) || disk_use_by(vm, s->path, &reason) != DISK_USED || leave_surely_off(s->view, node->id) ||
+	    !vm_may_hold_disks(s->context, node, vm))
 		return false;
 	verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE, "it is in use by '%s' on '%s': essaim vm shutdown %s", vm->name, node->name,
 	            SHELL_WORD(vm->name));
 	return true;
 }
 
-int volume_closed(const struct engine_view *view, const struct volume_place *place, struct step_why *why)
+int volume_closed(const struct plan_context *context, const struct volume_place *place, struct step_why *why)
 {
-	struct search s = {.view = view, .place = place, .why = why};
-	return begin(&s) && vm_walk(view, holds_open, &s) ? -EBUSY : 0;
+	struct search s = {.view = context->view, .context = context, .place = place, .why = why};
+	return begin(&s) && vm_walk_with_unreported(s.view, holds_open, &s) ? -EBUSY : 0;
 }

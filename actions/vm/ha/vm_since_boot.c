@@ -39,7 +39,7 @@ bool vm_started_since_boot(const struct engine_view *view, const char *who, cons
 /* These verbs neither start nor stop a guest, and neither define nor remove it. */
 static bool keeps_state(const char *verb)
 {
-	static const char *const names[] = {"set", "keep", "arm", "disarm", "attach", "detach", "snapshot"};
+	static const char *const names[] = {"set", "keep", "arm", "disarm", "attach", "detach", "snapshot", "reboot", "reset", "signal"};
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		if (strcmp(verb, names[i]) == 0)
 			return true;
@@ -56,11 +56,13 @@ static bool is_about(const struct audit_row *row, const char *subject, const str
 	return row->guests[0] == '\0' || strstr(row->guests, text) != NULL; /* Another guest may have the same name. */
 }
 
-/* A migration of a running guest starts it on the target, which is the node in its subject. */
+/* A migration of a running or paused guest leaves it so on the target, which is the node in its subject. */
 static const char *effect_of(const struct audit_row *row)
 {
 	const char *state = strcmp(row->verb, "migrate") == 0 ? arguments_get(&row->arguments, "state") : NULL;
-	return state != NULL && strcmp(state, vm_state_name(VM_RUNNING)) == 0 ? "start" : row->verb;
+	if (strcmp(row->verb, "resume") == 0 || (state != NULL && strcmp(state, vm_state_name(VM_RUNNING)) == 0))
+		return "start";
+	return state != NULL && strcmp(state, vm_state_name(VM_PAUSED)) == 0 ? "pause" : row->verb;
 }
 
 void vm_done_lately(const struct engine_view *view, const char *name, const struct vm_uuid *uuid, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1])
@@ -96,5 +98,7 @@ enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_se
 	vm_done_lately(view, vm->name, &vm->uuid, node, now_wall, last);
 	if (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0)
 		return VM_OFF;
+	if (strcmp(last, "pause") == 0)
+		return VM_PAUSED;
 	return strcmp(last, "start") == 0 ? VM_RUNNING : vm->state;
 }

@@ -333,7 +333,7 @@ static const char *see_unseen(struct gathering *a, const char *node, const struc
 	if (last[0] == '\0')
 		return "missing";
 	*age = 0;
-	return vm_state_name(strcmp(last, "start") == 0 ? VM_RUNNING : VM_OFF);
+	return vm_state_name(strcmp(last, "start") == 0 ? VM_RUNNING : strcmp(last, "pause") == 0 ? VM_PAUSED : VM_OFF);
 }
 
 /* `vm` NULL: it is ours, and `node` does not see it. */

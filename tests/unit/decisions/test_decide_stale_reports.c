@@ -1,5 +1,6 @@
 /* A command follows another so quickly that a host's report does not show the first one's result.
  */
+#include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
@@ -29,7 +30,7 @@ static void the_former_host_is_asked_whether_the_guest_still_runs(void **state)
 static void an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop(void **state)
 {
 	for (int starts = 0; starts < 2; starts++) {
-		FOR_VARIANTS("snapshot attach detach disarm")
+		FOR_VARIANTS("snapshot attach detach disarm reboot reset signal")
 		{
 			char verb[OPERATION_WORD_MAX + 1];
 			begin("");
@@ -51,23 +52,108 @@ static void note_migration(const char *name, const char *target, const char *sta
 	store_audit(row);
 }
 
-static void a_disk_is_in_use_before_the_host_reports_its_user(void **state)
+static void the_last_command_decides_if_the_host_cannot_answer(void **state)
 {
 	for (int reported = 0; reported < 2; reported++) {
-		FOR_VARIANTS("off started migrated migrated-off other-disk")
+		FOR_VARIANTS("off started paused resumed migrated migrated-paused migrated-off "
+		             "other-disk")
 		{
 			begin(DISK("/vms/web"));
 			struct vm_row *db = machine("db", C);
 			equip(db, is("other-disk") ? DISK("/vms/db") : DISK("/vms/web"));
+			truth[C].fails = true;
 			if (reported)
 				guest(C, db, VM_OFF);
 			if (is("started other-disk"))
 				store_audit(audit("start", "db", "c"));
+			if (is("paused resumed"))
+				store_audit(audit(is("paused") ? "pause" : "resume", "db", "c"));
+			if (is("migrated-paused"))
+				note_migration("db", "c", "paused");
 			if (is("migrated migrated-off"))
 				note_migration("db", "c", is("migrated") ? "running" : "off");
 			arguments_add(&op->arguments, "name", "web");
-			assert_only_in("started migrated", !is_accepted("vm", "start"));
-			assert_only_in("started migrated", says("is in use by"));
+			assert_only_in("off migrated-off other-disk", is_accepted("vm", "start"));
+			assert_only_in("off migrated-off other-disk", !says("is in use by"));
+		}
+	}
+}
+
+/* The commands that need the disk of "db" for themselves. */
+enum use { START, COPY, USES };
+
+static struct vm_row *begin_with_a_common_disk(void)
+{
+	begin(DISK("/vms/data.raw"));
+	add_volume("vms", "data", 0, "t");
+	struct vm_row *db = machine("db", C);
+	equip(db, DISK("/vms/data.raw"));
+	return db;
+}
+
+static void assert_free_only_in(const char *variants, enum use use)
+{
+	if (use == START) {
+		arguments_add(&op->arguments, "name", "web");
+	} else {
+		arguments_add(&op->arguments, "volume", "vms/data");
+		arguments_add(&op->arguments, "new", "next");
+	}
+	assert_only_in(variants,
+	               use == START ? is_accepted("vm", "start") : is_accepted("volume", "copy"));
+	assert_only_in(variants, !says("is in use by"));
+}
+
+static void a_disk_is_free_only_when_the_host_confirms_a_stop(void **state)
+{
+	for (enum use use = START; use < USES; use++) {
+		FOR_VARIANTS("off runs fails hangs")
+		{
+			guest(C, begin_with_a_common_disk(), VM_RUNNING)->state =
+			    is("runs") ? VM_RUNNING : VM_OFF;
+			truth[C].fails = is("fails");
+			truth[C].hangs = is("hangs");
+			store_audit(audit("stop", "db", "c"));
+			assert_free_only_in("off", use);
+		}
+	}
+}
+
+static void the_host_is_asked_although_it_has_not_reported_a_start(void **state)
+{
+	for (enum use use = START; use < USES; use++) {
+		FOR_VARIANTS("off went-off runs unreported")
+		{
+			struct vm_seen *db = guest(C, begin_with_a_common_disk(), VM_OFF);
+			if (is("unreported")) {
+				hosts[C].guest_count--;
+				report(C);
+				hosts[C].guest_count++;
+			}
+			db->state = is("runs unreported") ? VM_RUNNING : VM_OFF;
+			if (is("went-off"))
+				store_audit(audit("start", "db", "c"));
+			assert_free_only_in("off went-off", use);
+		}
+	}
+}
+
+static void a_start_does_not_expire_while_the_host_is_silent(void **state)
+{
+	char page[FACT_KEY_MAX + 1];
+	page_key(FACT_KEY_VM, 0, page);
+	for (enum use use = START; use < USES; use++) {
+		FOR_VARIANTS("stopped went-off started unreported")
+		{
+			const struct vm_row *db = begin_with_a_common_disk();
+			if (!is("unreported"))
+				guest(C, db, VM_OFF);
+			store_audit(audit(is("stopped") ? "stop" : "start", "db", "c"));
+			w.members[C].state = UNREACHABLE;
+			w.now.wall += 3600 * SECOND;
+			set_fact(C, page, vm_fact_of(view, C, page))->age =
+			    (is("went-off") ? 3000 : 3600) * SECOND;
+			assert_free_only_in("stopped went-off", use);
 		}
 	}
 }
@@ -108,7 +194,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_former_host_is_asked_whether_the_guest_still_runs),
 	    cmocka_unit_test(an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop),
-	    cmocka_unit_test(a_disk_is_in_use_before_the_host_reports_its_user),
+	    cmocka_unit_test(the_last_command_decides_if_the_host_cannot_answer),
+	    cmocka_unit_test(a_disk_is_free_only_when_the_host_confirms_a_stop),
+	    cmocka_unit_test(the_host_is_asked_although_it_has_not_reported_a_start),
+	    cmocka_unit_test(a_start_does_not_expire_while_the_host_is_silent),
 	    cmocka_unit_test(an_evacuation_does_not_skip_a_guest_that_has_just_started),
 	    cmocka_unit_test(a_guest_that_went_off_right_after_a_migration_can_be_deleted),
 	};

@@ -147,18 +147,20 @@ def refused_starts(clusters):
     essaim(h, 1, "define", one, "--node", "n1")
     essaim(h, 1, "define", other, "--node", "n2")
     essaim(h, 2, "start", "one")
-    h.become(1, "one", {"n1": "running"})
-    h.become(2, "one", {"n1": "running"})
     for node in (1, 2):
         c.refused(node, "vm", "start", "other", says=["one.raw is in use by 'one' on 'n1'"])
         c.caused(node, "state_conflict", "in_use", "vm", "start", "other", "--dry-run")
         c.refused(node, "vm", "start", "other", "--dry-run", says=["one.raw is in use by 'one' on 'n1'"])
     expect(h[2].running() == set(), "it was not started")
     essaim(h, 2, "stop", "one")
-    h.become(1, "one", {"n1": "off"})
-    h.become(2, "one", {"n1": "off"})
     essaim(h, 1, "start", "other")
     expect(h[2].running() == {"other"}, "now its disk is free")
+    essaim(h, 1, "create", "db", "--disk", "8M@vms", "--memory", "16M", "--node", "n2")
+    essaim(h, 1, "start", "db")
+    copy = ("volume", "copy", "vms/db", "vms/copy")
+    c.refused(1, *copy, says=["in use by 'db' on 'n2'"])
+    h[2].virsh("destroy", "db")
+    c.essaim(1, *copy, as_json=False)
 
 
 def at_once(h, *commands):
