@@ -119,6 +119,15 @@ def manual(folder):
         assert filecmp.cmp(os.path.join(ROOT, name), os.path.join(folder, "unpacked/usr/share/doc/essaim", name), False), name
 
 
+@case("they hold every unit of etc/ unchanged")
+def units(folder):
+    installed = os.path.join(unpacked(folder), "lib/systemd/system")
+    source = os.path.join(ROOT, "etc")
+    names = sorted(name for name in os.listdir(source) if name.endswith((".service", ".socket", ".path", ".timer")))
+    _, different, missing = filecmp.cmpfiles(source, installed, names, shallow=False)
+    assert names and not different + missing, f"different: {different}, missing: {missing}"
+
+
 @case("only essaim-maintain restarts and stops the units, and the packages of a host ask it before they are removed")
 def maintainer_scripts(folder):
     for package in ("essaim", "essaim-virt", "essaim-lxc"):
