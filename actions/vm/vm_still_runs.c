@@ -49,7 +49,8 @@ static int ask_for_running(const struct plan_context *context, const struct engi
 	                             &ignored);
 }
 
-/* When a page of the host's report last changed, or 0 if there is none. */
+/* When the newest page of the host's report arrived. Without a report, when the host fell silent.
+ */
 static instant time_of_report(const struct plan_context *context, const struct engine_member *host)
 {
 	const struct engine_view *view = context->view;
@@ -58,7 +59,7 @@ static instant time_of_report(const struct plan_context *context, const struct e
 	struct vm_head head;
 	instant latest = 0;
 	if (!vm_head_of(view, host->id, &head))
-		return 0;
+		return context->now_wall - host->since;
 	for (uint32_t i = 0; i < head.page_count; i++) {
 		page_key(FACT_KEY_VM, i, key);
 		if (view->fact(view->context, host->id, text_bytes(key), &page) && !page.pending &&

@@ -83,7 +83,7 @@ GROUPS = {
          *(f"actions/vm/**/{name}.c" for name in (
              "guard", "host_rows", "migration_placement", "migration_recovery", "verb_drbd_fence", "verb_host",
              "verb_vm_permit", "vm_choose", "vm_failover", "vm_leave", "vm_ready", "vm_reconcile", "vm_replicas",
-             "vm_since_boot", "vm_unreported", "vm_wanted", "placement", "placement_rule"))],
+             "vm_since_boot", "vm_still_runs", "vm_unreported", "vm_wanted", "placement", "placement_rule"))],
         ["coupling", "decide", "drbd_", "exit_notice", "guard", "migration", "relay", "replicas", "verb_host", "vm"],
         ["fencing", "model migration"],
         0.9),

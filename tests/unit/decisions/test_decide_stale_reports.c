@@ -158,6 +158,20 @@ static void a_start_does_not_expire_while_the_host_is_silent(void **state)
 	}
 }
 
+static void an_old_start_on_a_host_without_a_report_does_not_count(void **state)
+{
+	FOR_VARIANTS("old recent")
+	{
+		begin_with_a_common_disk();
+		store_audit(audit("start", "db", "c"));
+		set_fact(C, FACT_KEY_VM, (struct bytes){0});
+		w.now.wall += 3600 * SECOND;
+		w.members[C].state = UNREACHABLE;
+		w.members[C].since = (is("old") ? 60 : 3600) * SECOND;
+		assert_free_only_in("old", START);
+	}
+}
+
 static void an_evacuation_does_not_skip_a_guest_that_has_just_started(void **state)
 {
 	FOR_VARIANTS("off started migrated")
@@ -198,6 +212,7 @@ int main(void)
 	    cmocka_unit_test(a_disk_is_free_only_when_the_host_confirms_a_stop),
 	    cmocka_unit_test(the_host_is_asked_although_it_has_not_reported_a_start),
 	    cmocka_unit_test(a_start_does_not_expire_while_the_host_is_silent),
+	    cmocka_unit_test(an_old_start_on_a_host_without_a_report_does_not_count),
 	    cmocka_unit_test(an_evacuation_does_not_skip_a_guest_that_has_just_started),
 	    cmocka_unit_test(a_guest_that_went_off_right_after_a_migration_can_be_deleted),
 	};
