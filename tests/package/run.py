@@ -163,9 +163,16 @@ def settings_of(unit):
     return found
 
 
+@case("rados has the same limits and sandbox as restic")
+def same_sandbox(folder):
+    restic, rados = (settings_of(os.path.join(ROOT, f"etc/essaim-{name}@.service")) for name in ("restic", "rados"))
+    different = {key for key in restic | rados if restic.get(key) != rados.get(key)}
+    assert different == {"Description", "DefaultDependencies", "Before", "After", "PrivateTmp", "TemporaryFileSystem"}, different
+
+
 @case("each unit is exposed by at most 3.0 of 10")
 def exposure(folder):
-    for name in ("essaimd", "essaim-hand", "essaim-web", "essaim-dns", "essaim-restic@"):
+    for name in ("essaimd", "essaim-hand", "essaim-web", "essaim-dns", "essaim-restic@", "essaim-rados@"):
         unit = os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service")
         said = run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MOST}", unit)
         print("    ", said.strip().splitlines()[-1].strip())

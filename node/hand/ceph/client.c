@@ -25,6 +25,7 @@
 #define COMMAND_TIMEOUT_MS 40000
 #define DEAD_CLIENT_S 33 /* Ceph drops it after 30 seconds. */
 #define ERRORS_MAX 4096
+#define RADOS_SOCKET RESTIC_FOLDER "/rados"
 #define EXPORTS_PATH RESTIC_FOLDER "/exports"
 #define EXPORT_SLOTS 8 /* for each image: locks on bytes of that file */
 
@@ -76,10 +77,19 @@ static json_t *request_of(const struct ceph_command *command, const struct ceph_
 	                 "finishes", command->finishes);
 }
 
+/* A host that copies UEFI or TPM state has a second socket, which also works during a shutdown. */
+static bool connect_to_launcher(int fd, const char *program)
+{
+	const struct sockaddr_un rados = {AF_UNIX, RADOS_SOCKET}, usual = {AF_UNIX, RESTIC_SOCKET};
+	if (strcmp(program, "rados") == 0 &&
+	    connect(fd, (const struct sockaddr *)&rados, sizeof rados) == 0)
+		return true;
+	return connect(fd, (const struct sockaddr *)&usual, sizeof usual) == 0;
+}
+
 static int launch(const struct ceph_command *command, const int streams[REQUEST_STREAMS],
                   int *out_launcher)
 {
-	const struct sockaddr_un address = {AF_UNIX, RESTIC_SOCKET};
 	if (!ceph_is_installed())
 		return EXPLAIN(ENOPKG, "this host lacks Ceph's client: apt install ceph-common "
 		                       "qemu-block-extra qemu-utils");
@@ -89,8 +99,7 @@ static int launch(const struct ceph_command *command, const int streams[REQUEST_
 		               command->source);
 	json_t *request = request_of(command, access);
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-	bool sent = fd >= 0 &&
-	            connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
+	bool sent = fd >= 0 && connect_to_launcher(fd, command->words[0]) &&
 	            stream_request_send(fd, request, streams);
 	if (!sent)
 		say(reason, sizeof reason,

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -391,23 +392,44 @@ static void add_machine(struct watched list[WATCHED_MAX], const char *name)
 		say(unused->name, sizeof unused->name, "%s", name);
 }
 
-int state_mirror_watch(void)
+/* Returns whether a save is under way. */
+static bool poll_machines(bool retries)
 {
 	static struct watched list[WATCHED_MAX];
-	for (;; usleep(POLL_US)) {
-		DIR *folder = opendir(FOLDER);
-		if (folder == NULL)
-			continue;
-		for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
-			if (entry->d_name[0] != '.')
-				add_machine(list, entry->d_name);
-		}
-		closedir(folder);
-		for (size_t i = 0; i < WATCHED_MAX; i++) {
-			if (list[i].name[0] != '\0')
-				poll_machine(&list[i]);
-		}
+	bool saves = false;
+	DIR *folder = opendir(FOLDER);
+	if (folder == NULL)
+		return false;
+	for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+		if (entry->d_name[0] != '.')
+			add_machine(list, entry->d_name);
 	}
+	closedir(folder);
+	for (size_t i = 0; i < WATCHED_MAX; i++) {
+		if (list[i].name[0] != '\0' && (retries || list[i].pause == 0))
+			poll_machine(&list[i]);
+		saves |= list[i].child > 0;
+	}
+	return saves;
+}
+
+static volatile sig_atomic_t stopping;
+
+static void on_stop(int number)
+{
+	stopping = 1;
+}
+
+int state_mirror_watch(void)
+{
+	signal(SIGUSR1, on_stop);
+	while (!stopping) {
+		poll_machines(true);
+		usleep(POLL_US);
+	}
+	while (poll_machines(false))
+		usleep(POLL_US);
+	return VIRT_DONE;
 }
 
 int state_mirror_change(enum state_change change, char **words)

@@ -4,7 +4,8 @@
  * live there.
  *
  *     attach-state UUID MINOR MODE   makes files and device equal; the definition is on stdin
- *     watch-state                    saves each change of every attached machine; never ends.
+ *     watch-state                    saves each change of every attached machine.
+ *                                    On SIGUSR1 it saves the last ones and ends.
  *                                    After a failure it prints VM_STATE_UNSAVED and the UUID.
  *     detach-state UUID              saves for the last time, and marks the record as closed
  *     drop-state UUID                detaches without saving, for a device that is frozen
@@ -38,6 +39,6 @@ enum state_change { STATE_ATTACH, STATE_DETACH, STATE_DROP, STATE_LOAD, STATE_ER
 /* `words` begin with the UUID. Returns an enum virt_exit. */
 int state_mirror_change(enum state_change change, char **words);
 int state_mirror_in_pool(enum state_change change, char **words);
-_Noreturn int state_mirror_watch(void);
+int state_mirror_watch(void);
 
 #endif

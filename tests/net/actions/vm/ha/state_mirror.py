@@ -1,6 +1,7 @@
 """Which copy of a machine's UEFI variables and TPM state wins. A file stands in for the DRBD device."""
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -50,12 +51,17 @@ class Host:
 def write_while_watched(host, device):
     with subprocess.Popen([*COMMAND, "watch-state"], cwd=host.root) as watcher:
         try:
-            for text, encoded in (("two", b'"dHdv"'), ("six", b'"c2l4"')):
+            for text, encoded in (("two", b'"dHdv"'), ("ten", b'"dGVu"')):
                 host.write(text)
                 until = time.monotonic() + 60
                 while b'permall":' + encoded not in device.read_bytes():
                     assert time.monotonic() < until, "the change is not saved"
                     time.sleep(0.2)
+            watcher.send_signal(signal.SIGSTOP)
+            host.write("six")
+            watcher.send_signal(signal.SIGUSR1)
+            watcher.send_signal(signal.SIGCONT)
+            assert watcher.wait(60) == 0, "it saves the last change and ends"
         finally:
             watcher.kill()
 
