@@ -230,7 +230,8 @@ static bool consider(void *context, const struct engine_member *node, const stru
 	} else if (is_outdated(o, node, vm) || (node->id == o->placed && o->left)) {
 		return false;
 	} else if (node->id == o->placed && node->id != o->node.id &&
-	           (o->shuts_down || vm_state_lately(o->view, vm, node->name, o->plan->now_wall) == VM_OFF)) {
+	           (o->shuts_down || vm_state_lately(o->view, vm, node->name, o->plan->now_wall) == VM_OFF ||
+	            !vm_still_runs(o->plan, node, &vm->uuid))) {
 		return false; /* that host is asked, and refuses if it runs */
 	} else if (node->id == o->placed && node->id != o->node.id) {
 		snprintf(command, sizeof command, "essaim vm shutdown %s", SHELL_WORD(vm->name));

@@ -27,6 +27,19 @@ static void the_former_host_is_asked_whether_the_guest_still_runs(void **state)
 	}
 }
 
+static void a_guest_that_has_just_powered_itself_off_can_start_elsewhere(void **state)
+{
+	FOR_VARIANTS("off runs fails")
+	{
+		begin("");
+		guest(A, web, VM_RUNNING)->state = is("runs") ? VM_RUNNING : VM_OFF;
+		truth[A].fails = is("fails");
+		arguments_add(&op->arguments, "name", "web");
+		arguments_add(&op->arguments, "on", "b");
+		assert_only_in("off", is_accepted("vm", "start"));
+	}
+}
+
 static void an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop(void **state)
 {
 	for (int starts = 0; starts < 2; starts++) {
@@ -207,6 +220,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_former_host_is_asked_whether_the_guest_still_runs),
+	    cmocka_unit_test(a_guest_that_has_just_powered_itself_off_can_start_elsewhere),
 	    cmocka_unit_test(an_edit_or_a_snapshot_does_not_hide_a_start_or_a_stop),
 	    cmocka_unit_test(the_last_command_decides_if_the_host_cannot_answer),
 	    cmocka_unit_test(a_disk_is_free_only_when_the_host_confirms_a_stop),
