@@ -35,6 +35,7 @@
 	"--without-state"
 #define POLL_US 100000
 #define RETRY_S 2
+#define LAST_SAVE_S 45 /* less than TimeoutStopSec of essaim-state.service */
 #define READS_MAX 50
 #define TIMESTAMP_STEP (20 * MILLISECOND) /* file times advance with the kernel's tick */
 
@@ -392,8 +393,8 @@ static void add_machine(struct watched list[WATCHED_MAX], const char *name)
 		say(unused->name, sizeof unused->name, "%s", name);
 }
 
-/* Returns whether a save is under way. */
-static bool poll_machines(bool retries)
+/* Returns whether a save is under way, or has failed and will be repeated. */
+static bool poll_machines(void)
 {
 	static struct watched list[WATCHED_MAX];
 	bool saves = false;
@@ -406,9 +407,9 @@ static bool poll_machines(bool retries)
 	}
 	closedir(folder);
 	for (size_t i = 0; i < WATCHED_MAX; i++) {
-		if (list[i].name[0] != '\0' && (retries || list[i].pause == 0))
+		if (list[i].name[0] != '\0')
 			poll_machine(&list[i]);
-		saves |= list[i].child > 0;
+		saves |= list[i].child != 0 || list[i].pause > 0;
 	}
 	return saves;
 }
@@ -424,11 +425,16 @@ int state_mirror_watch(void)
 {
 	signal(SIGUSR1, on_stop);
 	while (!stopping) {
-		poll_machines(true);
+		poll_machines();
 		usleep(POLL_US);
 	}
-	while (poll_machines(false))
+	for (int polls = 0; poll_machines(); polls++) {
+		if (polls == LAST_SAVE_S * 1000000 / POLL_US)
+			return virt_fail(
+			    VIRT_FAILED,
+			    "the last change of a machine's UEFI or TPM state was not saved");
 		usleep(POLL_US);
+	}
 	return VIRT_DONE;
 }
 

@@ -49,7 +49,7 @@ class Host:
 
 
 def write_while_watched(host, device):
-    with subprocess.Popen([*COMMAND, "watch-state"], cwd=host.root) as watcher:
+    with subprocess.Popen([*COMMAND, "watch-state"], cwd=host.root, stdout=subprocess.PIPE) as watcher:
         try:
             for text, encoded in (("two", b'"dHdv"'), ("ten", b'"dGVu"')):
                 host.write(text)
@@ -58,10 +58,13 @@ def write_while_watched(host, device):
                     assert time.monotonic() < until, "the change is not saved"
                     time.sleep(0.2)
             watcher.send_signal(signal.SIGSTOP)
+            away = device.rename(device.with_name("away"))
             host.write("six")
             watcher.send_signal(signal.SIGUSR1)
             watcher.send_signal(signal.SIGCONT)
-            assert watcher.wait(60) == 0, "it saves the last change and ends"
+            assert b"cannot use the state volume" in watcher.stdout.readline()
+            away.rename(device)
+            assert watcher.wait(60) == 0, "it repeats the last save, and ends"
         finally:
             watcher.kill()
 
