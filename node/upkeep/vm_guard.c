@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/hand/shutdown.h"
 #include "node/journal.h"
 #include "node/net/tunnel.h"
 #include "node/rounds.h"
@@ -12,8 +13,6 @@
 #include "node/upkeep/vm_ask.h"
 #include "node/upkeep/vm_boot.h"
 #include "node/upkeep/vm_ran.h"
-
-#define SHUTDOWN_FILE "/run/essaim-hand/shutdown" /* created by essaim-shutdown.service */
 
 struct vm_guard {
 	struct body *body;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_definition.h"
+#include "node/hand/shutdown.h"
 #include "node/hand/virt/edit/nodes.h"
 #include "node/hand/virt/qemu_files.h"
 #include "node/hand/virt/state/state.h"
@@ -89,6 +90,13 @@ static int boot(virDomainPtr domain, const char *xml)
 	           : VIRT_DONE;
 }
 
+int power_check_host(void)
+{
+	return access(SHUTDOWN_FILE, F_OK) == 0
+	           ? virt_fail(VIRT_REFUSED, "the host is shutting down\tessaim node list")
+	           : VIRT_DONE;
+}
+
 int power_start(virDomainPtr domain)
 {
 	struct vm_seen vm;
@@ -98,7 +106,9 @@ int power_start(virDomainPtr domain)
 		return power_wake(domain);
 	if (vm_state_alive(vm.state))
 		return power_may_start(&vm);
-	int code = vm.state == VM_CRASHED ? end_crashed(domain) : VIRT_DONE;
+	int code = power_check_host();
+	if (code == VIRT_DONE && vm.state == VM_CRASHED)
+		code = end_crashed(domain);
 	if (code != VIRT_DONE)
 		return code;
 	char *xml = virt_whole_xml(domain);

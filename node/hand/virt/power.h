@@ -10,6 +10,8 @@
 int power_wake(virDomainPtr domain);
 /* Refuses a machine that is paused or stopping. */
 int power_may_start(const struct vm_seen *vm);
+/* Refuses a host that is shutting down: libvirt-guests would not shut a new machine down. */
+int power_check_host(void);
 int power_start(virDomainPtr domain);
 
 #endif

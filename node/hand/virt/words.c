@@ -240,7 +240,9 @@ static int accepts(virConnectPtr libvirt, const struct vm_uuid *uuid, const char
 int virt_admit(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml, const char *media)
 {
 	struct vm_definition resolved;
-	int code = media == NULL ? VIRT_DONE : virt_has_media(media, xml);
+	int code = power_check_host();
+	if (code == VIRT_DONE && media != NULL)
+		code = virt_has_media(media, xml);
 	if (code == VIRT_DONE)
 		code = virt_accept(libvirt, uuid, xml, &resolved);
 	if (code == VIRT_DONE)

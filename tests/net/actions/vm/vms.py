@@ -163,6 +163,23 @@ def refused_starts(clusters):
     c.essaim(1, *copy, as_json=False)
 
 
+@case("vms: a host that is shutting down neither starts nor receives a machine", lasts=15)
+def shutting_down(clusters):
+    h = Hosts(clusters, 2, 2, emulated=True)
+    h.c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
+    essaim(h, 1, "define", h.definition("web"), "--node", "n1")
+    essaim(h, 1, "define", h.definition("db"), "--node", "n2")
+    folder = "/run/essaim-hand"
+    subprocess.run([*h[2].within(), "sh", "-ec", f"mkdir -p {folder}; mount -t tmpfs tmpfs {folder}; : >{folder}/shutdown"], check=True)
+    h.c.refused(1, "vm", "start", "db", says=["is shutting down"])
+    h.c.refused(1, "vm", "start", "web", "--on", "n2", says=["is shutting down"])
+    essaim(h, 1, "start", "web")
+    h.c.refused(1, "vm", "migrate", "web", "--to", "n2", says=["is shutting down"])
+    expect(h[1].running() == {"web"} and not h[2].running(), "it stays on its host")
+    subprocess.run([*h[2].within(), "rm", f"{folder}/shutdown"], check=True)
+    essaim(h, 1, "start", "db")
+
+
 def at_once(h, *commands):
     """Each (node, words…) by somebody else, at one moment: how many were done."""
     started = [subprocess.Popen([daemon.ESSAIM, "--socket", h.c[node].socket, "vm", *words], stdin=subprocess.DEVNULL,
