@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
-#include "node/hand/shutdown.h"
+#include "node/runner/shutdown.h"
 #include "node/journal.h"
 #include "node/net/tunnel.h"
 #include "node/rounds.h"

@@ -5,10 +5,10 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_definition.h"
-#include "node/hand/shutdown.h"
 #include "node/hand/virt/edit/nodes.h"
 #include "node/hand/virt/qemu_files.h"
 #include "node/hand/virt/state/state.h"
+#include "node/runner/shutdown.h"
 #include "proto/text/shell.h"
 
 #define POLL_US 20000
