@@ -28,6 +28,7 @@
 #include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/migration/vm_move_steps.h"
 #include "actions/vm/vm_ready.h"
+#include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/attachments/attachment_change.h"
@@ -36,6 +37,9 @@
 
 #define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
 #define RECORDED (45 * SECOND)  /* and at its machines at least every 30 s */
+#define STALE_STATE \
+	"warning: its UEFI variables and TPM state come from Ceph and may be outdated, because its old host did not confirm " \
+	"the last copy. That host keeps its own files"
 
 static int plan_start(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
@@ -73,6 +77,9 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 	say(out->told, sizeof out->told, "%s '%s' on %s", place.leaves == LEAVE_NOT ? "start" : "place and start", place.row->name,
 	    place.node.name);
 	placement_warn(context->view, place.row, place.node.id, out);
+	if (leave_is_sure(place.leaves) && arguments_get(context->arguments, "without_state") == NULL &&
+	    vm_pool_state_may_be_stale(context->view, place.row, place.row->node))
+		say_more(out->told, sizeof out->told, STALE_STATE);
 	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && !vm_locks_disks(context->view, &place, out)) {
 		verdict_why(why, STEP_FAILED, "the combined names of its disks are too long");
@@ -162,12 +169,15 @@ static bool start_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *w
 	                note.proof == LEAVE_ASKED ? LEAVE_NOT : note.proof, out, why);
 }
 
-static void warn_if_emulated(CONTEXT, struct step_why *why)
+static void add_warnings(CONTEXT, const struct leave_note *note, struct step_why *why)
 {
 	struct step_why ignored;
 	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
 	if (row != NULL && vm_is_emulated(row->definition))
 		verdict_why(why, STEP_OK, "warning: '%s' " VM_EMULATED_TEXT ": essaim doctor explain VM_EMULATED", row->name);
+	if (row != NULL && leave_is_sure(note->proof) && step_argument(context, "without_state") == NULL &&
+	    vm_pool_state_may_be_stale(context->view, row, note->from))
+		say_more(why->text, sizeof why->text, STALE_STATE);
 }
 
 /* Nothing of it is left there: it belongs where it was. */
@@ -175,7 +185,7 @@ static bool placement_rows(CONTEXT, enum operation_state state, struct verb_chan
 {
 	const struct leave_note note = leave_read(context->memo);
 	if (state == OPERATION_DONE)
-		warn_if_emulated(context, why);
+		add_warnings(context, &note, why);
 	if (state == OPERATION_DONE || (state == OPERATION_FAILED && vm_node_was_lost(context)))
 		return vm_want_rows(context, VM_WANTED_RUNNING, out);
 	if (state != OPERATION_UNDONE || note.proof == LEAVE_NOT)

@@ -19,10 +19,10 @@ struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char
 	return found && fact.value.data != NULL ? fact.value : (struct bytes){0};
 }
 
-static bool is_listed_by_host(const struct engine_view *view, const struct vm_row *row,
-                              const char *key)
+static bool is_listed_by(const struct engine_view *view, node_id host, const struct vm_row *row,
+                         const char *key)
 {
-	struct bytes list = vm_fact_of(view, row->node, key);
+	struct bytes list = vm_fact_of(view, host, key);
 	for (size_t at = 0; at + VM_UUID_SIZE <= list.size; at += VM_UUID_SIZE) {
 		if (memcmp(list.data + at, row->uuid.bytes, VM_UUID_SIZE) == 0)
 			return true;
@@ -32,7 +32,7 @@ static bool is_listed_by_host(const struct engine_view *view, const struct vm_ro
 
 bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row)
 {
-	return is_listed_by_host(view, row, FACT_KEY_VM_STOPPED);
+	return is_listed_by(view, row->node, row, FACT_KEY_VM_STOPPED);
 }
 
 bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown)
@@ -74,13 +74,18 @@ static bool is_namesake(void *context, const struct engine_member *node, const s
 	return strcmp(vm->name, (*row)->name) == 0 && !vm_uuid_equal(&vm->uuid, &(*row)->uuid);
 }
 
-static bool has_single_copy(const struct engine_view *view, const struct vm_row *row)
+bool vm_pool_state_may_be_stale(const struct engine_view *view, const struct vm_row *row,
+                                node_id host)
 {
 	char pool[DISK_PATH_SIZE];
+	return vm_state_pool(view, row, pool) && !is_listed_by(view, host, row, FACT_KEY_VM_COPIED);
+}
+
+static bool has_single_copy(const struct engine_view *view, const struct vm_row *row)
+{
 	struct step_why why = {""};
 	vm_object_to_single_copy(view, row, &why);
-	return why.text[0] != '\0' || (vm_state_pool(view, row, pool) &&
-	                               !is_listed_by_host(view, row, FACT_KEY_VM_COPIED));
+	return why.text[0] != '\0' || vm_pool_state_may_be_stale(view, row, row->node);
 }
 
 /* The obstacles are numbered in the order of these checks, so the highest one came closest. */

@@ -22,6 +22,9 @@ struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char
 bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown);
 /* Its host says that it is off although nobody has stopped it. Only without a wanted state. */
 bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row);
+/* Its UEFI or TPM state is copied to Ceph, and `host` does not report that copy as current. */
+bool vm_pool_state_may_be_stale(const struct engine_view *view, const struct vm_row *row,
+                                node_id host);
 
 struct failover_options {
 	uint64_t able;     /* the set of hosts that its rule allows and that have what it needs */

@@ -170,20 +170,41 @@ def newest_state(s: CephSite) -> bytes:
     return s.ceph.run("rados", "-p", POOL, "getomapval", name, keys[-1], "-")
 
 
-def unprotected_without_a_copy(s: CephSite, state_file: str) -> None:
+def grant(s: CephSite, profile: str) -> None:
     """The running guests keep the rights with which they have connected."""
-    def grant(profile: str) -> None:
-        s.ceph.run("ceph", "auth", "caps", f"client.{USER}", "mon", "profile rbd", "osd", f"profile {profile}")
+    s.ceph.run("ceph", "auth", "caps", f"client.{USER}", "mon", "profile rbd", "osd", f"profile {profile}")
+
+
+def change_without_a_copy(s: CephSite, node: int, state_file: str) -> None:
     shows(s.h, 3, "uefi", protected=True)
-    grant("rbd-read-only")
-    s.file(1, state_file).write_text("mark")
+    grant(s, "rbd-read-only")
+    s.file(node, state_file).write_text("mark")
     shows(s.h, 3, "uefi", protected=False, ha_status="no_copy")
-    grant("rbd")
+
+
+def warns_of_an_outdated_copy(s: CephSite, state_file: str) -> None:
+    def warned() -> bool:
+        return "may be outdated" in str(s.c[3].ask("audit"))
+    expect(not warned(), "the fail-over with a current copy has no warning")
+    change_without_a_copy(s, 2, state_file)
+    s.c[2].terminate()
+    expect(halted(s.h[2]) == set(), "the host has stopped its guest")
+    grant(s, "rbd")
+    wait_for(warned, "the fail-over warns", 180, 1)
+    s.c[2].start()
+    s.c.wait_whole()
+    shows(s.h, 2, "uefi", node="n1", state="running")
+    expect(s.file(2, state_file).exists() and not s.file(1, state_file).exists(), "only n2 has the change")
+
+
+def unprotected_without_a_copy(s: CephSite, state_file: str) -> None:
+    change_without_a_copy(s, 1, state_file)
+    grant(s, "rbd")
     shows(s.h, 3, "uefi", protected=True)
     expect(b"/tpm2/later" in newest_state(s), "it is protected only after the copy")
 
 
-@case("ceph: after a host is cut off, no acknowledged sector is lost, and UEFI and TPM state follow", lasts=150,
+@case("ceph: after a host is cut off, no acknowledged sector is lost, and UEFI and TPM state follow", lasts=220,
       alone=True)
 def fail_over(clusters: list[Any]) -> None:
     s = CephSite(clusters)
@@ -226,9 +247,10 @@ def fail_over(clusters: list[Any]) -> None:
     shows(s.h, 1, "uefi", node="n2", state="running")
     time.sleep(2)
     expect(len(copies(s)) == 1, "the former host leaves the copy alone")
+    warns_of_an_outdated_copy(s, f"{tpm}/unsaved")
     s.do_on(3, "vm", "stop", "uefi")
     wait_for(lambda: s.c.essaim(3, *"vm delete uefi --confirm uefi --detach".split(), check=False).returncode == 0,
              "it is deleted once all hosts answer", 60, 2)
-    s.c[2].terminate()
-    s.c[2].start()
+    s.c[1].terminate()
+    s.c[1].start()
     wait_for(lambda: not copies(s), "the copy goes with the machine, also after a restart", 120, 1)
