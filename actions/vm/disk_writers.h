@@ -8,8 +8,8 @@
 #include "proto/records/vm.h"
 
 /*
- * Returns -EBUSY if another guest is reported to write to that disk of `vm`, or to a backing file
- * of it. The disk itself counts only in a dry run: the real run finds its writers on the host.
+ * Returns -EBUSY if another guest may write to that disk of `vm`, or to a backing file of it.
+ * A real run leaves the disk's writers on `node` to that host.
  */
 int disk_refuse_writers(const struct plan_context *context, node_id node, const struct vm_seen *vm,
                         const char *label, struct step_why *why);

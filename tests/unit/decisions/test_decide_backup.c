@@ -1,4 +1,4 @@
-/* The dry run of `backup run`. It is planned in the master's loop, which also renews the lease. */
+/* The plan of `backup run`. It is made in the master's loop, which also renews the lease. */
 #include "actions/backup/verb_backup.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
@@ -57,7 +57,7 @@ static void a_guest_is_no_writer_on_a_host_that_it_has_left(void **state)
 	{
 		begin_dry_run();
 		guest(B, web, VM_RUNNING);
-		truth[B].description = is("left") ? "{}" : NULL;
+		hosts[B].guest_count = !is("left");
 		assert_only_in("left", is_accepted("backup", "run"));
 	}
 }
@@ -71,9 +71,35 @@ static void only_a_guest_that_runs_now_is_a_writer(void **state)
 		equip(other, is("alias") ? DISK("/mnt/web") : DISK("/vms/web"));
 		guest(A, other, is("off just-started") ? VM_OFF : VM_RUNNING);
 		if (is("just-started just-stopped"))
-			store_audit(audit(is("just-started") ? "start" : "stop", "db", "a"));
+			hosts[A].guests[1].state = is("just-started") ? VM_RUNNING : VM_OFF;
 		assert_only_in("off just-stopped", is_accepted("backup", "run"));
 		assert_only_in("running alias just-started", says("in use by 'db'"));
+	}
+}
+
+/* No lock or counter of a logical volume shows the writes of another host. */
+static void a_real_run_finds_a_writer_on_another_host(void **state)
+{
+	FOR_VARIANTS("off running just-started unreported silent dead")
+	{
+		begin_dry_run();
+		sent.dry_run = false;
+		struct vm_row *other = machine("db", B);
+		equip(other, DISK("/vms/web"));
+		struct vm_seen *seen =
+		    guest(B, other, is("off just-started") ? VM_OFF : VM_RUNNING);
+		if (is("just-started"))
+			seen->state = VM_RUNNING;
+		if (is("unreported")) {
+			hosts[B].guest_count = 0;
+			report(B);
+			hosts[B].guest_count = 1;
+		}
+		if (is("silent dead"))
+			silence(B, is("dead"));
+		bool accepted = is_accepted("backup", "run");
+		assert_only_in("off dead", accepted);
+		assert_true(accepted || says("in use by 'db'"));
 	}
 }
 
@@ -82,6 +108,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_audit_log_is_not_read_for_each_guest),
 	    cmocka_unit_test(only_a_guest_that_runs_now_is_a_writer),
+	    cmocka_unit_test(a_real_run_finds_a_writer_on_another_host),
 	    cmocka_unit_test(a_guest_is_no_writer_on_a_host_that_it_has_left),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
