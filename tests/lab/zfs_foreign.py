@@ -13,13 +13,13 @@ COMMANDS = {"tank": ("zfs list -H -o name", "zfs rename", "zfs create -s -V 4M",
 
 
 @contextlib.contextmanager
-def kept_disk_replaced(lab: ZfsSite, storage: str) -> Iterator[None]:
+def disk_replaced(lab: ZfsSite, storage: str, ending: str = ".kept") -> Iterator[None]:
     """Another volume has its name. The end fails if that is gone."""
     listing, rename, create, remove = COMMANDS[storage]
-    kept, = lab.sh("b", f"{listing} 2>/dev/null | grep {storage}.kept").split()
-    lab.sh("b", f"{rename} {kept} {kept}-aside && {create} {kept}")
+    disk, = lab.sh("b", f"{listing} 2>/dev/null | grep 'on-{storage}{ending}'").split()
+    lab.sh("b", f"{rename} {disk} {disk}-aside && {create} {disk}")
     yield
-    lab.sh("b", f"udevadm settle && {remove} {kept} && {rename} {kept}-aside {kept}")
+    lab.sh("b", f"udevadm settle && {remove} {disk} && {rename} {disk}-aside {disk}")
 
 
 def is_whole(lab: ZfsSite, guest: str) -> bool:
@@ -47,10 +47,19 @@ def no_answer_proves_nothing(lab: ZfsSite) -> None:
     lab.sh("b", "mv /usr/real/zfs /usr/sbin/zfs")
 
 
+def a_replaced_successor_keeps_the_old_disk(lab: ZfsSite, storage: str, number: int) -> None:
+    def is_refused() -> bool:
+        return "essaim's tag" in lab.sh("b", f"essaim --timeout 2m volume confirm {number} --dry-run 2>&1 || true")
+    with disk_replaced(lab, storage, " *$"):
+        wait_for(is_refused, "the other volume is noticed", 180, 3)
+        lab.run(f"volume confirm {number}", says="may be the only copy", status=1)
+    wait_for(lambda: not is_refused(), "the successor is back", 180, 3)
+
+
 def a_name_proves_nothing(lab: ZfsSite) -> None:
     for storage, (listing, *_) in COMMANDS.items():
         guest = f"on-{storage}"
-        with kept_disk_replaced(lab, storage):
+        with disk_replaced(lab, storage):
             wait_for(lambda: not is_whole(lab, guest), "the history shows the loss", 420, 5)
             lab.run(f"vm revert {guest} --to first --confirm {guest} --dry-run", says="lacks the tag", status=1)
             lab.run(f"vm remove-snapshot {guest} first", says="lacks the tag", status=1)
@@ -58,9 +67,10 @@ def a_name_proves_nothing(lab: ZfsSite) -> None:
         number = lab.essaim(f"vm revert {guest} --to first --confirm {guest} --detach", "b")["operation"]
         lab.run(f"op wait {number}")
         lab.run(f"vm remove-snapshot {guest} first")
-        with kept_disk_replaced(lab, storage):
+        with disk_replaced(lab, storage):
             for words in (f"vm revert {guest} --to {number} --confirm {guest}", f"volume confirm {number}"):
                 lab.run(words, says="lacks the tag", status=1)
+        a_replaced_successor_keeps_the_old_disk(lab, storage, number)
         lab.run(f"volume confirm {number}")
         expect(".kept" not in lab.sh("b", listing), f"essaim's own kept disks on {storage} are deleted")
 

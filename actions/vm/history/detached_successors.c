@@ -1,5 +1,6 @@
 /*
- * detached_successors.c: checks the successors of kept disks that their guest no longer has.
+ * detached_successors.c: checks the successors of kept disks that their guest no longer has, or
+ * that were replaced outside essaim.
  */
 #include <errno.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/vm/history/kept_successor.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
@@ -99,24 +101,63 @@ static bool host_has(const struct plan_context *context, node_id node, const cha
 	return status == -EINPROGRESS || (status == 0 && answer.size > 0);
 }
 
+struct candidate {
+	uint32_t cursor;
+	node_id host;
+	char path[DISK_PATH_SIZE];
+};
+
 /* A DRBD volume that a restore has replaced is still a volume, and has its successor's ID. */
-static bool exists(const struct plan_context *context, const struct trace *trace,
-                   const struct disk_end *old)
+static bool next_volume(const struct engine_view *view, const struct trace *trace,
+                        const struct disk_end *old, struct candidate *c)
 {
-	const struct engine_view *view = context->view;
 	struct storage_row storage;
 	struct volume_row volume;
-	if (trace->end.volume[0] == '\0')
-		return host_has(context, trace->node, trace->end.path);
-	for (uint32_t cursor = 0; volume_next(view, &cursor, &volume);) {
-		char path[DISK_PATH_SIZE];
+	while (volume_next(view, &c->cursor, &volume)) {
 		if (leads_to(trace, disk_id_of(&volume), "") && strcmp(volume.tag, old->tag) != 0 &&
 		    storage_find(view, volume.storage, &storage, NULL) &&
-		    storage_volume_path(&storage, volume.name, path, sizeof path) &&
-		    host_has(context, kept_volume_host(view, &volume, &storage, trace->node), path))
+		    storage_volume_path(&storage, volume.name, c->path, sizeof c->path)) {
+			c->host = kept_volume_host(view, &volume, &storage, trace->node);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_found(const struct plan_context *context, const struct disk_list *kept,
+                     uint32_t index, const struct kept_successor *successor)
+{
+	struct trace trace = trace_of(kept, index);
+	struct candidate c = {0};
+	if (is_observed(context->view, successor, &trace))
+		return true;
+	follow_later_records(context->view, kept, &trace);
+	if (is_observed(context->view, successor, &trace))
+		return true;
+	if (trace.end.volume[0] == '\0')
+		return host_has(context, trace.node, trace.end.path);
+	while (next_volume(context->view, &trace, &kept->disks[index].from, &c)) {
+		if (host_has(context, c.host, c.path))
 			return true;
 	}
 	return false;
+}
+
+static enum copy_presence check_tag(const struct plan_context *context,
+                                    const struct disk_list *kept, uint32_t index,
+                                    const struct kept_successor *successor, bool of_guest)
+{
+	struct trace trace = trace_of(kept, index);
+	struct candidate c = {0};
+	enum copy_presence found = COPY_PRESENT;
+	if (!of_guest)
+		return volume_check_tag(context, successor->node,
+		                        successor->disks.disks[index].from.path);
+	trace.node = successor->node;
+	while (found == COPY_PRESENT &&
+	       next_volume(context->view, &trace, &kept->disks[index].from, &c))
+		found = volume_check_tag(context, c.host, c.path);
+	return found;
 }
 
 bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
@@ -124,24 +165,31 @@ bool kept_misses_successor(const struct plan_context *context, const struct disk
 {
 	char path[DISK_KEPT_PATH_SIZE];
 	struct vm_uuid owner;
-	if (!vm_uuid_parse(kept->owner, &owner) || kept->reverts || context->preflight == NULL ||
-	    view_level(context->view) < PREFLIGHT_LEVEL ||
+	if (context->preflight == NULL || view_level(context->view) < PREFLIGHT_LEVEL ||
 	    arguments_get(context->arguments, ASSUME_UNUSED_KEY) != NULL)
 		return false;
+	bool of_guest = vm_uuid_parse(kept->owner, &owner);
 	for (uint32_t i = 0; i < kept->count; i++) {
-		struct trace trace = trace_of(kept, i);
-		if (!kept_present_path(context->view, kept, i, path) ||
-		    is_observed(context->view, successor, &trace))
+		if (!kept_present_path(context->view, kept, i, path))
 			continue;
-		follow_later_records(context->view, kept, &trace);
-		if (is_observed(context->view, successor, &trace) ||
-		    exists(context, &trace, &kept->disks[i].from))
+		bool lost = of_guest && !kept->reverts && !is_found(context, kept, i, successor);
+		enum copy_presence found =
+		    lost ? COPY_ABSENT : check_tag(context, kept, i, successor, of_guest);
+		if (found == COPY_PRESENT)
 			continue;
-		verdict_why(
-		    why, STEP_FAILED,
-		    "%s may be the only copy, because its successor cannot be found. If you do not "
-		    "need it, add --assume-unused; to go back to it: essaim vm history %s",
-		    path, kept->owner);
+		if (found == COPY_UNKNOWN)
+			verdict_why(why, STEP_FAILED,
+			            "%s stays, because the storage of its successor does not "
+			            "answer: essaim storage list",
+			            path);
+		else
+			verdict_why(why, STEP_FAILED,
+			            "%s may be the only copy, because its successor %s. If you "
+			            "do not need it, add --assume-unused%s%s",
+			            path,
+			            lost ? "cannot be found" : "is missing or lacks essaim's tag",
+			            of_guest ? "; to go back to it: essaim vm history " : "",
+			            of_guest ? kept->owner : "");
 		return true;
 	}
 	return false;

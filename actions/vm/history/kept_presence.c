@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "actions/engine/preflight.h"
+#include "actions/storage/disk_plan.h"
 #include "actions/storage/lvm.h"
 #include "actions/storage/storage_reported.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -79,6 +80,28 @@ static enum copy_presence ask_host(const struct plan_context *context, node_id h
 	    preflight_ask(context, (struct host_question){host, words, 3}, &answer, &ignored) != 0)
 		return COPY_UNKNOWN;
 	return bytes_are(answer, "no") ? COPY_PRESENT : COPY_ABSENT;
+}
+
+enum copy_presence volume_check_tag(const struct plan_context *context, node_id host,
+                                    const char *path)
+{
+	const struct engine_view *view = context->view;
+	struct disk_copy disk = {0};
+	struct engine_member member;
+	disks_describe_source(view, host, path, &disk);
+	if (disk.from.tag[0] == '\0')
+		return COPY_PRESENT;
+	if (disk.from.kind == DISK_POOLED && view_member_by_id(view, host, &member) &&
+	    vm_host_can_be_asked(view, &member)) {
+		enum copy_presence found = ask_host(context, host, &disk.from, 0);
+		return context->preflight->waits ? COPY_PRESENT : found; /* It is planned again. */
+	}
+	/* A report of LVM may be older than the volume, and then shows none or an earlier one. */
+	bool replaced = disk.from.kind == DISK_LVM &&
+	                !logical_volume_is_absent(view, host, path, "") &&
+	                logical_volume_is_absent(view, host, path, disk.from.tag) &&
+	                logical_volume_is_absent(view, host, path, LVM_ANY_OWN_TAG);
+	return replaced ? COPY_ABSENT : COPY_PRESENT;
 }
 
 static enum copy_presence find_in_pool(const void *plan, node_id host, const struct disk_end *copy)

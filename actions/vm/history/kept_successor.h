@@ -25,7 +25,7 @@ void kept_successor_find(const struct engine_view *view, const struct disk_list 
 /* The host of a local volume, or one that answers and reaches a shared one. */
 node_id kept_volume_host(const struct engine_view *view, const struct volume_row *volume,
                          const struct storage_row *storage, node_id preferred);
-/* Has a guest's kept disk a successor that is not among those, and that no host shows? */
+/* Has a kept disk a successor that lacks its tag, or a detached one that no host shows? */
 bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
                            const struct kept_successor *successor, struct step_why *why);
 

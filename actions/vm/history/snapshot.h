@@ -106,6 +106,12 @@ const char *kept_tag(const struct disk_list *record, uint32_t index);
  */
 void kept_expectation(const struct disk_list *record, uint32_t index,
                       char out[KEPT_EXPECTATION_SIZE]);
+/*
+ * Absent if another volume has that path, and unknown if its pool does not answer. Any other result
+ * is no proof that it exists. Needs a preflight.
+ */
+enum copy_presence volume_check_tag(const struct plan_context *context, node_id host,
+                                    const char *path);
 /* Refuses a lost or unknown disk of that record. In a real run, the steps do. 0 or -errno. */
 int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
                             const char *path, struct step_why *why);

@@ -1,7 +1,9 @@
 /* Kept disks whose successor was detached, or whose host or storage is gone. */
+#include "actions/storage/storage_rows.h"
 #include "actions/vm/history/kept_stand_in.h"
 #include "actions/vm/history/kept_successor.h"
-#include "tests/unit/decisions/fixtures/deletion.h"
+#include "actions/vm/history/snapshot.h"
+#include "tests/unit/decisions/fixtures/volume_group.h"
 
 #define DISK_ID 5
 
@@ -84,6 +86,53 @@ static void a_new_volume_does_not_stand_in_for_a_lost_one_of_its_name(void **sta
 		report(A);
 		truth[A].missing = "/srv/new.raw";
 		assert_only_in("by-id by-tag old-record", is_accepted("volume", "confirm"));
+	}
+}
+
+/* The operation 7 has moved a disk to the volume with the tag "tag-data". */
+static bool confirms_move_to(const char *path)
+{
+	add_local_storage();
+	keep_state("essaim-7-0", web, "/srv/old", path);
+	list.disks[0].id = disk_id_from("tag-data");
+	list.reverts = is("reverted");
+	if (is("of-volume no-answer"))
+		say(list.owner, sizeof list.owner, "srv/old");
+	update_record();
+	op->arguments = (struct arguments){0};
+	give("volume", "7");
+	if (is("assumed"))
+		give(ASSUME_UNUSED_KEY, "yes");
+	bool accepted = is_accepted("volume", "confirm");
+	assert_true(accepted || says(is("no-answer") ? "does not answer" : "essaim's tag"));
+	return accepted;
+}
+
+static void a_logical_volume_without_a_tag_is_no_successor(void **state)
+{
+	FOR_VARIANTS("tagged earlier-tag no-group attached detached reverted of-volume assumed")
+	{
+		begin_group(false);
+		if (!is("detached of-volume"))
+			equip(web, DISK("/dev/vg/data"));
+		assert_only_in("tagged earlier-tag no-group assumed",
+		               confirms_move_to("/dev/vg/data"));
+	}
+}
+
+static void a_pool_must_confirm_the_tag_of_a_successor(void **state)
+{
+	const struct storage_row pool = {.name = "tank", .type = STORAGE_ZFS, .pool = "tank"};
+	char path[DISK_PATH_SIZE];
+	assert_true(storage_volume_path(&pool, "data", path, sizeof path));
+	FOR_VARIANTS("tagged replaced of-volume no-answer")
+	{
+		begin("");
+		store_storage(pool);
+		add_volume("tank", "data", A, "tag-data");
+		truth[A].presence = is("tagged") ? "no" : KEPT_IS_ANOTHER;
+		truth[A].unidentifiable = is("no-answer") ? path : NULL;
+		assert_only_in("tagged", confirms_move_to(path));
 	}
 }
 
@@ -376,6 +425,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_detached_volume_must_exist_before_its_old_disk_goes),
 	    cmocka_unit_test(a_new_volume_does_not_stand_in_for_a_lost_one_of_its_name),
+	    cmocka_unit_test(a_logical_volume_without_a_tag_is_no_successor),
+	    cmocka_unit_test(a_pool_must_confirm_the_tag_of_a_successor),
 	    cmocka_unit_test(a_plain_file_is_followed_through_later_moves),
 	    cmocka_unit_test(the_refusal_names_all_that_the_option_would_waive),
 	    cmocka_unit_test(a_replaced_volume_stays_if_its_record_is_left_for_later),
