@@ -187,9 +187,12 @@ def warns_of_an_outdated_copy(s: CephSite, state_file: str) -> None:
         return "may be outdated" in str(s.c[3].ask("audit"))
     expect(not warned(), "the fail-over with a current copy has no warning")
     change_without_a_copy(s, 2, state_file)
-    s.c[2].terminate()
+    for node in (1, 3):
+        s.c.network.cut(2, node)
     expect(halted(s.h[2]) == set(), "the host has stopped its guest")
+    s.c[2].terminate()
     grant(s, "rbd")
+    s.c.network.heal()
     wait_for(warned, "the fail-over warns", 180, 1)
     s.c[2].start()
     s.c.wait_whole()
