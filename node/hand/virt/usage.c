@@ -21,8 +21,7 @@
 #define LONGEST_MS 120000
 #define PATIENCE_SECONDS 10
 #define STATISTICS                                                                                 \
-	(VIR_DOMAIN_STATS_CPU_TOTAL | VIR_DOMAIN_STATS_BALLOON | VIR_DOMAIN_STATS_INTERFACE |      \
-	 VIR_DOMAIN_STATS_BLOCK)
+	(VIR_DOMAIN_STATS_CPU_TOTAL | VIR_DOMAIN_STATS_BALLOON | VIR_DOMAIN_STATS_INTERFACE)
 
 static const struct {
 	const char *pattern, *key, *rate_key;
@@ -30,8 +29,8 @@ static const struct {
 } values[] = {
     {"cpu.time", "cpu_seconds", "cpus", 1e-9},
     {"balloon.rss", "memory", NULL, 1024},
-    {"block.*.rd.bytes", "read_bytes", "read_rate", 1},
-    {"block.*.wr.bytes", "written_bytes", "write_rate", 1},
+    {NULL, "read_bytes", "read_rate", 1},
+    {NULL, "written_bytes", "write_rate", 1},
     {"net.*.rx.bytes", "received_bytes", "receive_rate", 1},
     {"net.*.tx.bytes", "sent_bytes", "send_rate", 1},
 };
@@ -49,19 +48,36 @@ static void set_number(json_t *object, const char *key, double value)
 	                                                : json_integer((json_int_t)value));
 }
 
+/*
+ * For VIR_DOMAIN_STATS_BLOCK, libvirt seeks in each block device while it locks the domain. One
+ * disk that hangs would then block every listing of this host's machines.
+ */
+static void add_disk_counters(virDomainPtr domain, json_t *usage)
+{
+	virDomainControlInfo monitor;
+	virDomainBlockStatsStruct total;
+	if (virDomainGetControlInfo(domain, &monitor, 0) < 0 ||
+	    monitor.state != VIR_DOMAIN_CONTROL_OK ||
+	    virDomainBlockStats(domain, "", &total, sizeof total) < 0)
+		return;
+	set_number(usage, "read_bytes", (double)total.rd_bytes);
+	set_number(usage, "written_bytes", (double)total.wr_bytes);
+}
+
 static json_t *sum_up(const virDomainStatsRecord *record)
 {
 	json_t *usage = json_pack("{s:I}", "run", (json_int_t)virDomainGetID(record->dom));
 	for (const virTypedParameter *p = record->params; p < record->params + record->nparams;
 	     p++) {
 		for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
-			if (p->type == VIR_TYPED_PARAM_ULLONG &&
+			if (p->type == VIR_TYPED_PARAM_ULLONG && values[i].pattern != NULL &&
 			    fnmatch(values[i].pattern, p->field, 0) == 0)
 				set_number(usage, values[i].key,
 				           number(usage, values[i].key) +
 				               (double)p->value.ul * values[i].unit);
 		}
 	}
+	add_disk_counters(record->dom, usage);
 	return usage;
 }
 

@@ -1,4 +1,5 @@
 """The everyday commands while storages fill, daemons die and guests hang."""
+import ctypes
 import os
 import signal
 from pathlib import Path
@@ -12,6 +13,8 @@ from migration_site import FOLDER, Site
 from vm_needs import define, disk
 from web import fetch
 
+IN_OPEN = 0x20
+EMPTY_DRIVE = "<disk type='file' device='cdrom'><target dev='sdc' bus='sata'/></disk>"
 # Runs `before` and then waits, the first time that essaim-virt gets the word whose file exists.
 HOLDING = """#!/bin/sh
 if mv "{folder}/hold-$1" "{folder}/before" 2>/dev/null; then
@@ -151,6 +154,20 @@ def killed(clusters: list[Any]) -> None:
     expect(not s.defined(1) and len(s.files(1)) == len(files) and len(kept) == len(files) + 1, f"all is kept: {kept}")
     run(s, "volume", "confirm", "web")
     expect(s.files(1) == [], "and can be deleted")
+
+
+@case("everyday: reading a guest's usage does not open its disks, which may hang", lasts=10)
+def usage_leaves_disks_alone(clusters: list[Any]) -> None:
+    """libvirt's block statistics open each disk for which QEMU reports no allocation, such as a block device."""
+    s, libc = site(clusters), ctypes.CDLL(None)
+    path = s.h.disk("web")
+    define(s.h, "web", disk(path) + EMPTY_DRIVE)
+    run(s, "vm", "start", "web")
+    expect(os.stat(path).st_blocks == 0, "the disk is sparse")
+    with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as events:
+        expect(libc.inotify_add_watch(events.fileno(), os.fsencode(path), IN_OPEN) > 0, "the disk is watched")
+        wait_for(lambda: "read_bytes" in str(s.c.essaim(3, "vm", "list", "--wide")), "its usage is known")
+        expect(events.read(4096) is None, "nothing has opened the disk")
 
 
 @case("everyday: a stopped QEMU does not hide the usage of other guests", lasts=20, long=True)
