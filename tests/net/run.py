@@ -31,6 +31,7 @@ from case import CASES, Skip, load
 BASIC = ("admission", "exit_notice", "handover", "mastership", "membership", "paths")
 CANNOT_RUN = 77
 LIMIT_S = 4500  # of all cases together, without the builds of old releases
+LONG_LIMIT_S = 3 * LIMIT_S  # the same with --long
 CASE_LIMIT_S = 600  # of one case
 PR_SET_PDEATHSIG = 1
 ENDS = ("passed", "failed", "skipped")
@@ -124,7 +125,7 @@ def run_all(waiting, jobs, more, until):
         if time.monotonic() > until:
             for run in running:
                 run.stop()
-            print(f"the whole run has {LIMIT_S} s: {len(waiting)} cases were not begun", flush=True)
+            print(f"the run has reached its time limit: {len(waiting)} cases were not begun", flush=True)
             return ends + [run.tell() for run in running] + ["failed"] * len(waiting)
         free = [c for c in waiting if not (c.alone and any(run.case.alone for run in running))]
         # Daemons that starve miss their deadlines, so a busy machine runs fewer cases.
@@ -196,7 +197,7 @@ def main():
     more = ["--keep"] * asked.keep + ["--long"] * asked.long + ["--basic"] * asked.basic
     if not asked.basic and any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
         release.build_all()  # first, so that no compiler competes with daemons
-    until = time.monotonic() + LIMIT_S
+    until = time.monotonic() + (LONG_LIMIT_S if asked.long else LIMIT_S)
     ends = run_all(sorted(chosen, key=lambda c: (not c.alone, -c.lasts)), max(1, asked.jobs), more, until)
     passed, failed, skipped = (ends.count(end) for end in ENDS)
     print("".join(["\n--- what failed, without the logs:\n"] * bool(FAILED) + FAILED), end="")
