@@ -171,11 +171,11 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",
-		.words = "inspect create publish remove release keep restore recover unrecover firmware roll-back delete observe install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
+		.words = "inspect create publish remove release keep restore recover unrecover firmware roll-back delete observe check-tags install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
 	[PROGRAM_DISKS_LVM] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "", .lvm_lock = true, .finish = true,
-		.words = "inspect create publish remove release keep restore recover unrecover firmware roll-back delete observe install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
+		.words = "inspect create publish remove release keep restore recover unrecover firmware roll-back delete observe check-tags install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
 	[PROGRAM_LVM_READ] = {
 		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true,

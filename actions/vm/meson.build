@@ -21,7 +21,7 @@ actions_sources += files(
   'ha/placement_rule.c',
   'history/confirm_volumes.c',
   'history/guest_state.c',
-  'history/detached_successors.c',
+  'history/successor_checks.c',
   'history/interruption.c',
   'history/kept_presence.c',
   'history/kept_stand_in.c',

@@ -51,8 +51,8 @@ def a_replaced_successor_keeps_the_old_disk(lab: ZfsSite, storage: str, number: 
     def is_refused() -> bool:
         return "essaim's tag" in lab.sh("b", f"essaim --timeout 2m volume confirm {number} --dry-run 2>&1 || true")
     with disk_replaced(lab, storage, " *$"):
-        wait_for(is_refused, "the other volume is noticed", 180, 3)
         lab.run(f"volume confirm {number}", says="may be the only copy", status=1)
+        wait_for(is_refused, "a dry run notices the other volume", 180, 3)
     wait_for(lambda: not is_refused(), "the successor is back", 180, 3)
 
 

@@ -88,7 +88,7 @@ GROUPS = {
         ["fencing", "model migration"],
         0.9),
     "deletion": Group(
-        [f"actions/**/{name}" for name in ("disk_release.c", "disk_release_hosts.c", "detached_successors.c",
+        [f"actions/**/{name}" for name in ("disk_release.c", "disk_release_hosts.c", "successor_checks.c",
                                            "kept_stand_in.c", "release_filter.c", *GUARDS)],
         [f"decide_{name}" for name in ("confirm", "deletion", "identity", "kept", "release", "restore", "revert",
                                        "volume")],

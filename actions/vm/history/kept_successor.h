@@ -25,6 +25,11 @@ void kept_successor_find(const struct engine_view *view, const struct disk_list 
 /* The host of a local volume, or one that answers and reaches a shared one. */
 node_id kept_volume_host(const struct engine_view *view, const struct volume_row *volume,
                          const struct storage_row *storage, node_id preferred);
+/* Whether the two checks below apply to a request. */
+bool kept_successors_are_checked(const struct engine_view *view, const struct arguments *arguments);
+/* Adds the successors that must carry a tag on the list's source host, as its sources. */
+void kept_add_tagged_successors(const struct engine_view *view, const struct disk_list *kept,
+                                const struct kept_successor *successor, struct disk_list *list);
 /* Has a kept disk a successor that lacks its tag, or a detached one that no host shows? */
 bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
                            const struct kept_successor *successor, struct step_why *why);

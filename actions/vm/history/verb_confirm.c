@@ -22,6 +22,7 @@
 #include "proto/text/shell.h"
 
 #define RECORDS_MAX 12 /* of one operation */
+#define UNCHECKED "the old disks stay, because the new ones cannot be checked: "
 
 /* Both are large, and used for the length of one call. */
 static struct disk_list kept;
@@ -499,6 +500,71 @@ static JUDGE(deleted)
 	return STEP_AGAIN;
 }
 
+/*
+ * The plan may have judged the successors' tags from an old report. A released table cannot get
+ * another step, so the first deletion step reads them, and notes its attempt in `observe`: "first",
+ * "second", and then "done".
+ */
+static const struct disk_list *unread_tags(CONTEXT)
+{
+	static struct disk_list tagged; /* too large for the stack */
+	tagged = (struct disk_list){.source = context->self};
+	if (volume_memo_is(context, "observe", "done") ||
+	    !kept_successors_are_checked(context->view, &context->operation->arguments))
+		return NULL;
+	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
+		reduce_as_planned(context);
+		if (!volume_memo_is(context, kept.tag, "due") || !find_replacement(context->view))
+			continue;
+		memcpy(tagged.tag, kept.tag, sizeof tagged.tag);
+		kept_add_tagged_successors(context->view, &kept, &successor, &tagged);
+	}
+	return tagged.count > 0 ? &tagged : NULL;
+}
+
+static CHECK(tags_or_any_due)
+{
+	if (ledger_has_operation(context, why) != STEP_OK)
+		return STEP_WAIT;
+	if (unread_tags(context) == NULL) {
+		memo_set(context->memo, "observe", "done");
+		return any_due(context, why);
+	}
+	/* The engine would repeat a command that hangs without limit. */
+	if (volume_memo_is(context, "observe", "second"))
+		return verdict_why(why, STEP_FAILED,
+		                   UNCHECKED "their storage does not answer: essaim storage list");
+	memo_set(context->memo, "observe",
+	         volume_memo_is(context, "observe", "first") ? "second" : "first");
+	return STEP_OK;
+}
+
+static BUILD(read_tags_or_delete)
+{
+	if (volume_memo_is(context, "observe", "done"))
+		return delete_next(context, out, why);
+	const struct disk_list *tagged = unread_tags(context);
+	if (tagged == NULL)
+		verdict_why(why, STEP_FAILED, UNCHECKED "they have moved meanwhile: try again");
+	return tagged != NULL && disks_call(tagged, "check-tags", out);
+}
+
+static JUDGE(tags_read_or_deleted)
+{
+	struct step_why reason = {0};
+	if (volume_memo_is(context, "observe", "done"))
+		return deleted(context, result, why);
+	if (result->code == COPY_DONE && memo_set(context->memo, "observe", "done"))
+		return STEP_AGAIN;
+	volume_failed(result, &reason, STEP_FAILED);
+	if (result->code != CAUSE_EXIT(CAUSE_EXISTS) && result->code != CAUSE_EXIT(CAUSE_MISSING))
+		return verdict_why(why, STEP_FAILED, UNCHECKED "%s", reason.text);
+	return verdict_why(
+	    why, STEP_FAILED,
+	    "the old disks may be the only copy, and only --assume-unused deletes them: %s",
+	    reason.text);
+}
+
 /* False: there is no room for the change. */
 static bool drop_record(CONTEXT, struct verb_changes *out, struct step_why *why)
 {
@@ -533,22 +599,24 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	return true;
 }
 
-#define DELETE_ON(at)                                                                              \
-	DISKS_STEP("delete the old disks", at, .check = any_due, .act = {delete_next, deleted},    \
+#define DELETE_STEP(at, due, build, judge)                                                         \
+	DISKS_STEP("delete the old disks", at, .check = (due), .act = {(build), (judge)},          \
 	           .harmless = true, .timeout = LVM_TIMEOUT)
+#define DELETE_ON(at) DELETE_STEP(at, any_due, delete_next, deleted)
 
 static const struct verb_step steps[] = {DELETE_ON(0), DELETE_ON(1), DELETE_ON(2), DELETE_ON(3)};
-static const struct verb_step observing_steps[] = {{.name = "check the new disks",
-                                                    .check = ledger_has_operation,
-                                                    .act = {observe, observed},
-                                                    .repeatable = true,
-                                                    .harmless = true,
-                                                    .cancellable = true,
-                                                    .timeout = LVM_TIMEOUT},
-                                                   DELETE_ON(0),
-                                                   DELETE_ON(1),
-                                                   DELETE_ON(2),
-                                                   DELETE_ON(3)};
+static const struct verb_step observing_steps[] = {
+    {.name = "check the new disks",
+     .check = ledger_has_operation,
+     .act = {observe, observed},
+     .repeatable = true,
+     .harmless = true,
+     .cancellable = true,
+     .timeout = LVM_TIMEOUT},
+    DELETE_STEP(0, tags_or_any_due, read_tags_or_delete, tags_read_or_deleted),
+    DELETE_ON(1),
+    DELETE_ON(2),
+    DELETE_ON(3)};
 
 /* ---- the verbs ---- */
 

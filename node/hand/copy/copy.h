@@ -16,6 +16,7 @@
  *     roll-back     undoes as much of `recover` and `keep` as an interrupted revert has done
  *     delete        on the source: deletes the kept sources
  *     observe       fails unless every source exists
+ *     check-tags    the same, and each must have its tag
  *     space         exits with the code of CAUSE_NO_SPACE if a target is short of space
  *     forward PATH [disks]
  *                   joins a channel to one of libvirt's sockets. Only with `disks` does it read
@@ -95,6 +96,7 @@ static inline bool source_may_be_used(const struct disk_list *list, const struct
 }
 
 void sources_observe(const struct disk_list *list);
+void sources_check_tags(const struct disk_list *list);
 void sources_inspect(const struct disk_list *list);
 void sources_keep(const struct disk_list *list);
 void sources_restore(const struct disk_list *list);

@@ -18,14 +18,23 @@ static const struct {
 	const char *word;
 	void (*run)(const struct disk_list *list);
 } words[] = {
-    {"inspect", sources_inspect},     {"keep", sources_keep},
-    {"restore", sources_restore},     {"delete", sources_delete},
-    {"create", targets_create},       {"remove", targets_remove},
-    {"release", targets_release},     {"pull", copy_pull},
-    {"observe", sources_observe},     {"publish", targets_publish},
-    {"update", copy_update},          {"recover", sources_recover},
-    {"unrecover", sources_unrecover}, {"roll-back", sources_roll_back},
-    {"firmware", firmware_replace},   {"space", space_require},
+    {"inspect", sources_inspect},
+    {"keep", sources_keep},
+    {"restore", sources_restore},
+    {"delete", sources_delete},
+    {"create", targets_create},
+    {"remove", targets_remove},
+    {"release", targets_release},
+    {"pull", copy_pull},
+    {"observe", sources_observe},
+    {"publish", targets_publish},
+    {"update", copy_update},
+    {"recover", sources_recover},
+    {"unrecover", sources_unrecover},
+    {"roll-back", sources_roll_back},
+    {"firmware", firmware_replace},
+    {"space", space_require},
+    {"check-tags", sources_check_tags},
 };
 
 static bool read_list(struct disk_list *out)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "actions/storage/storage_reported.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/snapshot.h"
 #include "node/hand/copy/copy.h"
@@ -139,6 +140,19 @@ void sources_observe(const struct disk_list *list)
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (!exists(&disk->from))
 			fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", disk->from.path);
+	}
+}
+
+/* After a revert by 0.2.0, the ledger can have another tag than the logical volume. */
+void sources_check_tags(const struct disk_list *list)
+{
+	sources_observe(list);
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		const struct disk_end *end = &disk->from;
+		const struct volume_driver *driver = driver_of(end);
+		if (driver->lacks_tag != NULL && driver->lacks_tag(end->path, end->tag) &&
+		    (end->kind != DISK_LVM || driver->lacks_tag(end->path, LVM_ANY_OWN_TAG)))
+			fail_with(CAUSE_EXIT(CAUSE_EXISTS), NOT_RECORDED, end->path, end->tag);
 	}
 }
 

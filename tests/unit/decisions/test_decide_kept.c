@@ -120,6 +120,46 @@ static void a_logical_volume_without_a_tag_is_no_successor(void **state)
 	}
 }
 
+static bool step_runs(const struct verb_step *step, const char *word)
+{
+	static struct command_line command;
+	memset(&command, 0, sizeof command);
+	return step->check(context(), &why) == STEP_OK &&
+	       step->act.build(context(), &command, &why) &&
+	       disk_list_decode(text_bytes(command.input), &list) &&
+	       strcmp(command.words[0], word) == 0;
+}
+
+static void the_host_reads_the_tag_before_anything_is_deleted(void **state)
+{
+	const struct verb *verb = verb_volume_confirm.revised;
+	const struct verb_step *step = &verb->steps[1];
+	FOR_VARIANTS("fine replaced unreadable hangs")
+	{
+		struct bytes outcome = variant;
+		variant = text_bytes("no-group"); /* The plan has no report. */
+		begin_group(false);
+		equip(web, DISK("/dev/vg/data"));
+		assert_true(confirms_move_to("/dev/vg/data"));
+		launch();
+		variant = outcome;
+		list.disks[0].from.storage[0] = '\0'; /* Its folder is not reported either. */
+		update_record();
+		assert_true(step_runs(step, "check-tags"));
+		assert_string_equal(list.disks[0].from.tag, "tag-data");
+		if (is("hangs")) {
+			assert_true(step_runs(step, "check-tags"));
+			assert_int_equal(step->check(context(), &why), STEP_FAILED);
+			continue;
+		}
+		int code = is("replaced") ? CAUSE_EXIT(CAUSE_EXISTS) : is("unreadable");
+		assert_int_equal(judge(verb, step->name, code, ""),
+		                 is("fine") ? STEP_AGAIN : STEP_FAILED);
+		assert_only_in("replaced", says("--assume-unused"));
+		assert_only_in("fine", step_runs(step, "delete"));
+	}
+}
+
 static void a_pool_must_confirm_the_tag_of_a_successor(void **state)
 {
 	const struct storage_row pool = {.name = "tank", .type = STORAGE_ZFS, .pool = "tank"};
@@ -426,6 +466,7 @@ int main(void)
 	    cmocka_unit_test(a_detached_volume_must_exist_before_its_old_disk_goes),
 	    cmocka_unit_test(a_new_volume_does_not_stand_in_for_a_lost_one_of_its_name),
 	    cmocka_unit_test(a_logical_volume_without_a_tag_is_no_successor),
+	    cmocka_unit_test(the_host_reads_the_tag_before_anything_is_deleted),
 	    cmocka_unit_test(a_pool_must_confirm_the_tag_of_a_successor),
 	    cmocka_unit_test(a_plain_file_is_followed_through_later_moves),
 	    cmocka_unit_test(the_refusal_names_all_that_the_option_would_waive),

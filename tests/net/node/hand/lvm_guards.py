@@ -40,6 +40,9 @@ def check(report: str, words: list[Any], refusal: str, wanted: list[str], given:
 # Operation 7 moves a and b to new-a and new-b. Columns: word, volumes, refusal, changes.
 COPY_ROWS = [
     ("observe", [volume("a")], "b is missing", []),
+    ("check-tags", [volume("a", "essaim-1")], "b is missing", []),
+    ("check-tags", [volume("a", "essaim-1"), volume("b", "other")], "lacks the tag", []),
+    ("check-tags", [volume("a", "essaim-1"), volume("b", "essaim-2")], "", []),
     ("inspect", [volume("a", "essaim-2")], "lacks the tag", []),
     ("inspect", [volume("a", "essaim-1", OPEN)], IN_USE, []),
     ("inspect", [volume("a", "essaim-1"), volume("monday", origin="a")], "has snapshots", []),

@@ -1,5 +1,5 @@
 /*
- * detached_successors.c: checks the successors of kept disks that their guest no longer has, or
+ * successor_checks.c: checks the successors of kept disks that their guest no longer has, or
  * that were replaced outside essaim.
  */
 #include <errno.h>
@@ -143,21 +143,64 @@ static bool is_found(const struct plan_context *context, const struct disk_list 
 	return false;
 }
 
-static enum copy_presence check_tag(const struct plan_context *context,
-                                    const struct disk_list *kept, uint32_t index,
-                                    const struct kept_successor *successor, bool of_guest)
+/* The volumes that have taken the place of that kept disk. */
+static bool next_successor(const struct engine_view *view, const struct disk_list *kept,
+                           uint32_t index, const struct kept_successor *successor,
+                           struct candidate *c)
 {
 	struct trace trace = trace_of(kept, index);
+	struct vm_uuid owner;
+	c->host = trace.node = successor->node;
+	if (vm_uuid_parse(kept->owner, &owner))
+		return next_volume(view, &trace, &kept->disks[index].from, c);
+	memcpy(c->path, successor->disks.disks[index].from.path, sizeof c->path);
+	return c->cursor++ == 0;
+}
+
+static enum copy_presence check_tag(const struct plan_context *context,
+                                    const struct disk_list *kept, uint32_t index,
+                                    const struct kept_successor *successor)
+{
 	struct candidate c = {0};
 	enum copy_presence found = COPY_PRESENT;
-	if (!of_guest)
-		return volume_check_tag(context, successor->node,
-		                        successor->disks.disks[index].from.path);
-	trace.node = successor->node;
-	while (found == COPY_PRESENT &&
-	       next_volume(context->view, &trace, &kept->disks[index].from, &c))
+	while (found == COPY_PRESENT && next_successor(context->view, kept, index, successor, &c))
 		found = volume_check_tag(context, c.host, c.path);
 	return found;
+}
+
+static void add_if_tagged(const struct engine_view *view, const struct candidate *c,
+                          struct disk_list *list)
+{
+	struct disk_copy disk = {0};
+	disks_describe_source(view, c->host, c->path, &disk);
+	disk.to = disk.from;
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (strcmp(list->disks[i].from.path, disk.from.path) == 0)
+			return;
+	}
+	if (disk.from.tag[0] != '\0' && list->count < DISKS_MAX &&
+	    (disk.from.kind == DISK_LVM || disk.from.kind == DISK_POOLED))
+		list->disks[list->count++] = disk;
+}
+
+void kept_add_tagged_successors(const struct engine_view *view, const struct disk_list *kept,
+                                const struct kept_successor *successor, struct disk_list *list)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	for (uint32_t i = 0; i < kept->count; i++) {
+		if (!kept_present_path(view, kept, i, path))
+			continue;
+		for (struct candidate c = {0}; next_successor(view, kept, i, successor, &c);) {
+			if (c.host == list->source)
+				add_if_tagged(view, &c, list);
+		}
+	}
+}
+
+bool kept_successors_are_checked(const struct engine_view *view, const struct arguments *arguments)
+{
+	return view_level(view) >= PREFLIGHT_LEVEL &&
+	       arguments_get(arguments, ASSUME_UNUSED_KEY) == NULL;
 }
 
 bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
@@ -165,8 +208,8 @@ bool kept_misses_successor(const struct plan_context *context, const struct disk
 {
 	char path[DISK_KEPT_PATH_SIZE];
 	struct vm_uuid owner;
-	if (context->preflight == NULL || view_level(context->view) < PREFLIGHT_LEVEL ||
-	    arguments_get(context->arguments, ASSUME_UNUSED_KEY) != NULL)
+	if (context->preflight == NULL ||
+	    !kept_successors_are_checked(context->view, context->arguments))
 		return false;
 	bool of_guest = vm_uuid_parse(kept->owner, &owner);
 	for (uint32_t i = 0; i < kept->count; i++) {
@@ -174,7 +217,7 @@ bool kept_misses_successor(const struct plan_context *context, const struct disk
 			continue;
 		bool lost = of_guest && !kept->reverts && !is_found(context, kept, i, successor);
 		enum copy_presence found =
-		    lost ? COPY_ABSENT : check_tag(context, kept, i, successor, of_guest);
+		    lost ? COPY_ABSENT : check_tag(context, kept, i, successor);
 		if (found == COPY_PRESENT)
 			continue;
 		if (found == COPY_UNKNOWN)
