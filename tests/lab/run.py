@@ -23,7 +23,7 @@ import zfs_build
 import lab  # namespaces of our own: the machines' networks are multicast groups inside them
 from case import CASES, load
 
-LIMIT_S = int(os.environ.get("ESSAIM_LAB_LIMIT_S", 2400))  # of one scenario
+LIMIT_S = int(os.environ.get("ESSAIM_LAB_LIMIT_S", 2400))  # of one scenario, or three times its usual duration
 BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(os.path.dirname(HERE)), "build"))
 
 
@@ -100,8 +100,9 @@ def main():
     else:
         __import__("smoke")
     if asked.one:
-        lab.enter(LIMIT_S)
-        return 0 if run_one(asked.one, next(c for c in CASES if c.sentence == asked.one).function, asked.keep) else 1
+        scenario = next(c for c in CASES if c.sentence == asked.one)
+        lab.enter(max(LIMIT_S, 3 * scenario.lasts))
+        return 0 if run_one(asked.one, scenario.function, asked.keep) else 1
     chosen = sorted((c for c in CASES if all(w in c.sentence for w in asked.words)), key=lambda c: -c.lasts)
     if asked.list:
         print("\n".join(c.sentence for c in chosen))

@@ -162,7 +162,8 @@ def check_failover(site: ReleasedSite, guest: Acknowledgements) -> None:
     check_copies(site, guest)
 
 
-@case("upgrade: the packages replace 0.2.0 under running guests, kept disks, jobs, users and backups", lasts=1200)
+@case("upgrade: the packages replace 0.2.0 under running guests, kept disks, jobs, users and backups", lasts=1200,
+      alone=True)  # On an overloaded machine the cluster loses its quorum, and the watchdog resets a host.
 def rolling_upgrade(new_site: Any) -> None:
     image.must_have("nbdkit", "as", "restic")
     site, guest = new_site(kind=ReleasedSite), Acknowledgements([])
