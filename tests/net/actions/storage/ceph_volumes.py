@@ -138,7 +138,8 @@ def snapshots(clusters: list[Any]) -> None:
     s.do("vm", "set", "web", "--template", "yes")
     names = [f"clone{number}" for number in range(10)]
     with concurrent.futures.ThreadPoolExecutor(len(names)) as threads:
-        list(threads.map(lambda name: s.do("vm", "clone", "web", name), names))
+        # They queue for the template, so the last one waits for all the others.
+        list(threads.map(lambda name: s.do_on(1, "vm", "clone", "web", name, limit=40 * len(names)), names))
     expect(all("parent" in s.ceph.ask("rbd", "info", f"{POOL}/{name}") for name in names), "no data was copied")
     for name in ("good", "later"):
         s.do("vm", "remove-snapshot", "web", name)
