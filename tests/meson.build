@@ -77,9 +77,9 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
 
 test('no code matches our own sentences', python, suite: 'purity', args: [files('purity/sentences.py'), root])
 test('the walk covers the command table, and its scripts shrink', python, suite: 'purity', args: files('walk/selftest.py'))
-foreach name, words : {'a short random walk': ['--commands=150', '--containers=80', '--seed=1', '--shrink=0'],
-                       'the scripts of the faults that walks have found': meson.current_source_dir() / 'walk/fixed'}
-  test(name, python, suite: 'walk', env: in_build, args: [files('walk/run.py'), words],
+foreach name, words : {'a short random walk': [files('walk/run.py'), '--commands=150', '--containers=80', '--seed=1', '--shrink=0'],
+                       'the scripts of the faults that walks have found': files('walk/replay_fixed.py')}
+  test(name, python, suite: 'walk', env: in_build, args: words,
     depends: [essaimd, essaim, essaim_virt, hand_held], is_parallel: false, timeout: 1800)
 endforeach
 
