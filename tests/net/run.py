@@ -33,6 +33,7 @@ CANNOT_RUN = 77
 LIMIT_S = 4500  # of all cases together, without the builds of old releases
 LONG_LIMIT_S = 3 * LIMIT_S  # the same with --long
 CASE_LIMIT_S = 600  # of one case
+SLOW_CASE_S = 30
 PR_SET_PDEATHSIG = 1
 ENDS = ("passed", "failed", "skipped")
 FAILED = []  # what each failed case said, told again at the end: logs are cut in the middle
@@ -120,7 +121,7 @@ def pause_and_measure():
 def run_all(waiting, jobs, more, until):
     """How each ended, at most so many of them at a time, until that moment; `more`: options for each."""
     waiting, running, ends = list(waiting), [], []
-    spare = 1
+    spare, lately = 1, 0  # the share of spare CPU time in the last second, and in the last twenty
     while waiting or running:
         if time.monotonic() > until:
             for run in running:
@@ -129,13 +130,17 @@ def run_all(waiting, jobs, more, until):
             return ends + [run.tell() for run in running] + ["failed"] * len(waiting)
         free = [c for c in waiting if not (c.alone and any(run.case.alone for run in running))]
         # Daemons that starve miss their deadlines, so a busy machine runs fewer cases.
-        if free and len(running) < (jobs if spare > 0.2 else min(jobs, 3)):
+        # A short lull says nothing about the minutes for which a slow case would add its load.
+        room = free and spare > 0.2 and (free[0].lasts < SLOW_CASE_S or lately > 0.3)
+        if free and len(running) < (jobs if room else min(jobs, 3)):
+            lately *= 0.7
             waiting.remove(free[0])
             running.append(Run(free[0], more))
         for run in [run for run in running if run.over()]:
             running.remove(run)
             ends.append(run.tell())
-        spare = (spare + pause_and_measure()) / 2
+        now = pause_and_measure()
+        spare, lately = (spare + now) / 2, lately + (now - lately) / 60
     return ends
 
 
