@@ -4,13 +4,15 @@
 shrink.py SIM_BINARY BLIND_BINARY: also what essaim-sim says to bad input.
 """
 import json
+import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
 
-PLANTED = ["exclusion-short", "p3-repropose", "epoch-order"]
+# The search for a failure of epoch-order takes minutes, so only tools/test --long includes it.
+PLANTED = ["exclusion-short", "p3-repropose"] + ["epoch-order"] * ("ESSAIM_SWEEP_SECONDS" in os.environ)
 HANDFUL = 8
 DOZEN = 16
 SEEDS_TRIED = 7  # Few failures of epoch-order can be had with fewer than five nodes.

@@ -95,7 +95,7 @@ def evacuation_survives(clusters):
     expect([refusal["error"]["code"] for refusal in refusals] == ["operation_conflict"] * 2, f"{refusals}")
 
 
-@case("workflows: a cancel stops an evacuation, and repeating the command finishes it", lasts=40)
+@case("workflows: a cancel stops an evacuation, and repeating the command finishes it", lasts=40, long=True)
 def evacuation_cancelled(clusters):
     s, gate = three_guests(clusters)
     c = s.c

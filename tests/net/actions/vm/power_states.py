@@ -150,14 +150,14 @@ def names_a_closed_folder(s: Site) -> None:
             run(s, "vm", *words, "web")
 
 
-@case("power: an odd image starts on 4 KiB sectors, and a folder that is closed to QEMU is named", lasts=25)
+@case("power: an odd image starts on 4 KiB sectors, and a folder that is closed to QEMU is named", lasts=25, long=True)
 def files(clusters: list[Any]) -> None:
     s = site(clusters)
     starts_on_large_sectors(s)
     names_a_closed_folder(s)
 
 
-@case("power: one command takes more names than fit its arguments", lasts=20)
+@case("power: one command takes more names than fit its arguments", lasts=20, long=True)
 def many(clusters: list[Any]) -> None:
     h = Hosts(clusters, 1, 1)
     wait_for(lambda: h.c[1].status()["level"] >= 7, "the level is 7")

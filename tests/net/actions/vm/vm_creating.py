@@ -86,7 +86,7 @@ def images(clusters):
     expect(definition(h, "raw").findtext("vcpu") == "2", "and the processors of the same command")
 
 
-@case("vm create: a UEFI machine starts with its CDs, which are changed and ejected while it runs", lasts=20)
+@case("vm create: a UEFI machine starts with its CDs, which are changed and ejected while it runs", lasts=20, long=True)
 def uefi_and_cds(clusters):
     if not shutil.which("swtpm_setup") or not os.path.isdir("/usr/share/OVMF"):
         raise Skip("ovmf or swtpm-tools is not installed: tools/install-deps")

@@ -163,7 +163,7 @@ def refused_starts(clusters):
     c.essaim(1, *copy, as_json=False)
 
 
-@case("vms: a host that is shutting down neither starts nor receives a machine", lasts=15)
+@case("vms: a host that is shutting down neither starts nor receives a machine", lasts=15, long=True)
 def shutting_down(clusters):
     h = Hosts(clusters, 2, 2, emulated=True)
     h.c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
@@ -514,7 +514,7 @@ def dead(clusters):
     expect((h[1].running(), h[2].running()) == (set(), {"web"}), "it runs once")
 
 
-@case("vms: a host is evacuated to another, or nothing is begun, and gets its machines back", lasts=80)
+@case("vms: a host is evacuated to another, or nothing is begun, and gets its machines back", lasts=80, long=True)
 def evacuated(clusters):
     h = Hosts(clusters, 3, 2, emulated=True)
     c = h.c
@@ -595,7 +595,7 @@ def astray(clusters):
     h.c.over(3, "VM_ELSEWHERE")
 
 
-@case("vms: a guest in QEMU runs, is reset, and is off only when it has switched itself off", lasts=40)
+@case("vms: a guest in QEMU runs, is reset, and is off only when it has switched itself off", lasts=40, long=True)
 def emulated(clusters):
     h = Hosts(clusters, 2, 1, emulated=True)
     essaim(h, 2, "define", h.definition("web"), "--node", "n1")
@@ -680,7 +680,8 @@ def booting(clusters):
     expect("running" not in said, f"which the next command shows: {said}")
 
 
-@case("vms: a guest that ignores a shutdown runs on, locked with the reason, until its plug is pulled", lasts=30)
+@case("vms: a guest that ignores a shutdown runs on, locked with the reason, until its plug is pulled", lasts=30,
+      long=True)
 def deaf(clusters):
     h = Hosts(clusters, 3, 1, emulated=True)
     essaim(h, 3, "define", h.definition("web", obeys=False), "--node", "n1")
@@ -758,7 +759,8 @@ def vetoed(clusters):
     expect(h[1].virsh("start", "web", check=False).returncode != 0, "that was for once")
 
 
-@case("vms: a console is had from a node without libvirt, by one at a time, and ends with a sentence", lasts=60)
+@case("vms: a console is had from a node without libvirt, by one at a time, and ends with a sentence", lasts=60,
+      long=True)
 def console(clusters):
     h = Hosts(clusters, 3, 1, emulated=True)
     essaim(h, 3, "define", h.definition("web", more="<graphics type='vnc' port='-1' autoport='yes' listen='127.0.0.1'/>"), "--node", "n1")

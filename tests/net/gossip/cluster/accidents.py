@@ -343,7 +343,7 @@ def steps_of_a_join(c, i, steps):
     return total
 
 
-@case("a node killed at any step of joining is one member in the end, by the same token")
+@case("a node killed at any step of joining is one member in the end, by the same token", long=True)
 def _(clusters):
     c = new(clusters, 4, profile="lan")
     c.start(1, 2, 3)

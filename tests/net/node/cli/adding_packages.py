@@ -36,7 +36,8 @@ def received(far):
     return sorted(Path(word).stem for word in far.was_asked("apt-get")[-1].split() if word.endswith(".deb"))
 
 
-@case("adding: --all-packages installs the packages of this node that the host lacks, without their settings", lasts=15)
+@case("adding: --all-packages installs the packages of this node that the host lacks, without their settings", lasts=15,
+      long=True)
 def all_packages(clusters):
     run("mount", "-t", "tmpfs", "tmpfs", "/etc/default")  # The case has its own mount namespace.
     c = new(clusters, 4, here=False)

@@ -186,7 +186,7 @@ def a_hundred(answers):
     return answers
 
 
-@case("the page is of use at a hundred nodes, in light and dark, on a narrow screen, with the keyboard")
+@case("the page is of use at a hundred nodes, in light and dark, on a narrow screen, with the keyboard", long=True)
 def crowd(clusters):
     if not shutil.which("chromium") or not shutil.which("chromedriver"):
         raise Skip("chromium and chromium-driver are not installed: tools/install-deps")

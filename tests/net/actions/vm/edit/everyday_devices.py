@@ -113,7 +113,7 @@ def pending(clusters: list[Any]) -> None:
         wait_for(lambda: path in str(shown(s, "web")["disks"]), "a disk that virsh plugs in is reported", 25)
 
 
-@case("everyday: a new q35 machine has spare ports, and another one is told that it has none")
+@case("everyday: a new q35 machine has spare ports, and another one is told that it has none", long=True)
 def ports(clusters: list[Any]) -> None:
     s = site(clusters)
     s.add_bridge(1, "br0")
@@ -153,7 +153,8 @@ def many_drives(clusters: list[Any]) -> None:
     expect(all(s.file(1, name).read_bytes().startswith(name.encode()) for name in names), "each has its own data")
 
 
-@case("everyday: vm set changes the boot order, buses, models, clock and description of a machine made with virsh")
+@case("everyday: vm set changes the boot order, buses, models, clock and description of a machine made with virsh",
+      long=True)
 def settings(clusters: list[Any]) -> None:
     s = site(clusters)
     s.add_bridge(1, "br0")
@@ -199,7 +200,7 @@ def settings(clusters: list[Any]) -> None:
         expect("changed meanwhile" in str(refusal), str(refusal))
 
 
-@case("everyday: addresses and usage are read on request, and a silent host leaves them unknown", lasts=20)
+@case("everyday: addresses and usage are read on request, and a silent host leaves them unknown", lasts=20, long=True)
 def usage(clusters: list[Any]) -> None:
     s = site(clusters)
     s.add_bridge(1, "br0")

@@ -155,7 +155,8 @@ def delete(clusters: list[Any]) -> None:
     expect("no disk was taken" in run(s, "vm", "delete", "empty", "--confirm", "empty"), "a machine without disks")
 
 
-@case("everyday: power commands take several names or a tag, go on after a failure, and work as a job", lasts=15)
+@case("everyday: power commands take several names or a tag, go on after a failure, and work as a job", lasts=15,
+      long=True)
 def several(clusters: list[Any]) -> None:
     h = Hosts(clusters, 3, 2)
     c = h.c

@@ -117,7 +117,7 @@ def first_card(s: Site, name: str) -> Any:
     return wait_for(lambda: (place := look()) and 0 < place[0] < 255 and place, "the buses are numbered")
 
 
-@case("guest options: more devices and other options leave a card at its address", lasts=20)
+@case("guest options: more devices and other options leave a card at its address", lasts=20, long=True)
 def addresses(clusters: list[Any]) -> None:
     s, old = options_site(clusters)
     write(old / "storage.cfg", f"dir: shelf\n\tpath {old}\n")

@@ -149,7 +149,7 @@ def new_address(clusters: list[Any]) -> None:
     shows(h, 3, "web", state="running", wanted="running", ha="restart")
 
 
-@case("ha: a host with a full disk restarts a crashed machine beside a running one", lasts=50)
+@case("ha: a host with a full disk restarts a crashed machine beside a running one", lasts=50, long=True)
 def full_host(clusters: list[Any]) -> None:
     h = sharing_hosts(clusters, 3, 1, emulated=True, apart=True)
     lead(h, 3)

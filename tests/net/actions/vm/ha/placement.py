@@ -62,7 +62,7 @@ def creation(clusters):
     shown(h, on_n1, "nodes", [])
 
 
-@case("placement: an evacuation sends a group to different hosts, and obeys a rule", lasts=10)
+@case("placement: an evacuation sends a group to different hosts, and obeys a rule", lasts=10, long=True)
 def evacuation(clusters):
     h = sharing_hosts(clusters, 3, 3)
     machines = {"db1": ("n1", "--apart", "db"), "db2": ("n1", "--apart", "db"), "web": ("n1", "--nodes", "n1"),
