@@ -217,7 +217,7 @@ static void job_ended(struct watchdog *w, bool starting)
 	w->looked = w->ending;
 	guard_halted(&w->guard, &now, off);
 	if (!off && !w->ending)
-		fprintf(stderr, "essaim-hand: not all HA machines could be powered off: the watchdog will reset this host\n");
+		fprintf(stderr, "essaim-hand: not all HA machines could be powered off: without a new permit, the watchdog will reset this host\n");
 }
 
 static void step_job(struct watchdog *w, const struct job_places *places, bool starting)
