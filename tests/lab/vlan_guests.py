@@ -109,7 +109,8 @@ def lost_nothing(host: Any, address: str) -> None:
            f"{address} has answered each ping once: {said[-200:]}")
 
 
-@case("vlan guests: tagged traffic across hot-plugs, migrations and a fail-over, and the hosts lose no packet")
+@case("vlan guests: tagged traffic across hot-plugs, migrations and a fail-over, and the hosts lose no packet",
+      lasts=800)
 def guests(new_site: Any) -> None:
     site = new_site(count=3, whole="ab")
     a, b = site["a"], site["b"]
