@@ -60,10 +60,11 @@ uint64_t drbd_differing(const struct drbd_resource *resource)
 	return is(copy->replication, "Established") ? copy->out_of_sync : 0;
 }
 
+/* A disk that went on alone, failed and returned can be Consistent instead of UpToDate. */
 bool drbd_is_frozen(const struct drbd_local *local)
 {
 	return local->primary && local->suspended && !local->connected &&
-	       local->disk == DRBD_DISK_UP_TO_DATE;
+	       (local->disk == DRBD_DISK_UP_TO_DATE || local->went_alone);
 }
 
 bool drbd_reaches_data(const struct drbd_local *local)

@@ -298,6 +298,17 @@ static bool may_thaw(const struct drbd_situation *s)
 	return s->row->kind == DRBD_PER_DISK && !(s->placed_elsewhere && s->local.diskless);
 }
 
+/* A new connection would make DRBD 8.4 fail or lose the waiting requests, or crash. */
+static bool waits_without_any_disk(const struct drbd_situation *s)
+{
+	/* An old or missing report must not keep the Primary from a current copy. */
+	bool peer_has_none = peer_outdated(s) && !self_outdated(s)
+	                         ? s->peer.diskless || !s->peer.up
+	                         : s->peer.diskless && s->may_request;
+	return s->row->kind == DRBD_PER_DISK && s->local.primary && s->local.suspended &&
+	       s->local.diskless && !s->local.connected && peer_has_none;
+}
+
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	bool hit_bad_sector =
@@ -306,6 +317,8 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 		return may_thaw(s) ? DRBD_TASK_THAW : DRBD_TASK_NONE;
 	if (s->row->disconnected)
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
+	if (waits_without_any_disk(s))
+		return s->local.standalone ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
 		return DRBD_TASK_THAW_PEER;
 	if (p->unreadable && s->local.connected && !s->local.diskless) /* Its resync is paused. */

@@ -43,6 +43,7 @@ drbd_sources = files(
   'drbd/connection.c',
   'drbd/guest_freezer.c',
   'drbd/io_errors.c',
+  'drbd/last_copy.c',
   'drbd/bitmap_end.c',
   'drbd/block_io.c',
   'drbd/build.c',

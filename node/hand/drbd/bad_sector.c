@@ -99,12 +99,6 @@ static void pause_if_first_to_return(const struct resource *resource,
 	run_try(WORDS("drbdsetup", "pause-sync", resource->minor), &paused);
 }
 
-/* Without this flag the disk would return as Consistent, and the Primary would go on waiting. */
-static void record_outdated_peer(const struct resource *resource)
-{
-	metadata_set_fields(resource, ":::::::::1");
-}
-
 bool bad_sector_attach(const struct resource *resource, struct drbd_local local, bool own_guest)
 {
 	const char *name = resource->row.name;

@@ -198,7 +198,10 @@ static int forget_failure(const struct resource *resource, char **arguments)
 static int resume(const struct resource *resource, char **arguments)
 {
 	struct drbd_local local = resource_lock(resource);
-	if (drbd_is_frozen(&local) && !handler_has_resumed(resource)) {
+	if (last_copy_waits(resource)) {
+		ledger_claim(resource->row.name);
+		last_copy_restart(resource);
+	} else if (drbd_is_frozen(&local) && !handler_has_resumed(resource)) {
 		ledger_claim(resource->row.name);
 		run(WORDS("drbdsetup", "resume-io", resource->minor));
 	}
@@ -208,10 +211,13 @@ static int resume(const struct resource *resource, char **arguments)
 static int force_resume(const struct resource *resource, char **arguments)
 {
 	struct drbd_local local = resource_lock(resource);
-	if (!drbd_is_frozen(&local))
+	bool disk_returned = last_copy_waits(resource);
+	if (!disk_returned && !drbd_is_frozen(&local))
 		refuse("its I/O is not frozen on this host");
 	note_remove(resource->row.name, NOTE_UNUSED);
-	if (!handler_has_resumed(resource))
+	if (disk_returned)
+		last_copy_restart(resource);
+	else if (!handler_has_resumed(resource))
 		run(WORDS("drbdsetup", "resume-io", resource->minor));
 	return DRBD_EXIT_DONE;
 }

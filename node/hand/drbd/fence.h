@@ -70,6 +70,17 @@ void ledger_claim(const char *name);
 /* The same for a copy that has gone on alone already. */
 void ledger_report(const char *name);
 
+/* ---- last_copy.c ---- */
+
+/* Makes the detached disk return as UpToDate. The peer must be marked as outdated. */
+void record_outdated_peer(const struct resource *resource);
+/* Call it before a disk is attached, so that DRBD cannot connect while last_copy_waits. */
+void last_copy_prepare_attachment(const struct resource *resource);
+/* Whether the Primary has its disk back, but DRBD does not know that the peer is outdated. */
+bool last_copy_waits(const struct resource *resource);
+/* Ends that state. It needs a claim, or an administrator's `drbd resume`. */
+void last_copy_restart(const struct resource *resource);
+
 /* ---- fast_guest.c; the resource needs only its name ---- */
 
 bool has_fast_guest(const struct resource *resource);

@@ -290,6 +290,8 @@ void resource_connect(const struct resource *resource, bool shared)
 	bool nine = module_version() == 9, exists;
 	if (resource->peer->missing)
 		refuse("the other copy has not been built yet: essaim drbd show %s", name);
+	if (last_copy_waits(resource))
+		refuse("its frozen I/O must resume first: essaim drbd show %s", name);
 	end_restore_size(resource);
 	bad_sector_refuse_resync(resource);
 	if (resource->row.least_size != 0 &&
@@ -336,6 +338,7 @@ void resource_attach(const struct resource *resource, const struct drbd_local *l
 	resource_prepare_disk(resource, local);
 	if (disconnects)
 		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	last_copy_prepare_attachment(resource);
 	require_moving_requests(resource);
 	run(WORDS("drbdadm", "attach", resource->row.name));
 	if (disconnects)

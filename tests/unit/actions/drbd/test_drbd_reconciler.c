@@ -47,6 +47,7 @@ static struct drbd_situation numbered_state(unsigned bits)
 {
 	struct drbd_situation s = situation((struct drbd_local){.up = true, .disk = bits & 3});
 	bits >>= 2;
+	s.peer.up = true;
 	s.local.diskless = take_flag(&bits) && s.local.disk == DRBD_DISK_UNUSABLE;
 	s.local.primary = take_flag(&bits);
 	s.local.suspended = take_flag(&bits) && s.local.primary;
@@ -164,6 +165,36 @@ static void a_secondary_reconnects_once_after_the_primary_has_waited_for_data(vo
 	assert_false(tasks_tried(s) & BIT(DRBD_TASK_THAW_PEER));
 }
 
+static void a_waiting_primary_does_not_connect_while_neither_host_has_a_disk(void **state)
+{
+	const unsigned either = BIT(DRBD_TASK_DISCONNECT) | BIT(DRBD_TASK_RECONNECT);
+	struct drbd_situation s = situation(
+	    (struct drbd_local){.up = true, .primary = true, .suspended = true, .diskless = true});
+	s.peer = (struct drbd_local){.up = true, .diskless = true};
+	assert_int_equal(tasks_tried(s) & either, 0); /* That report may be old. */
+	s.may_request = true;
+	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_DISCONNECT));
+	s.local.standalone = true;
+	assert_int_equal(tasks_tried(s) & either, 0);
+	s.peer.diskless = false;
+	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_RECONNECT));
+	s.peer.up = false;
+	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_RECONNECT));
+	row.copies[1].outdated = 1;
+	assert_int_equal(tasks_tried(s) & either, 0);
+}
+
+static void a_returned_disk_resumes_only_if_it_went_on_alone(void **state)
+{
+	struct drbd_situation s = situation((struct drbd_local){
+	    .up = true, .primary = true, .suspended = true, .disk = DRBD_DISK_CONSISTENT});
+	assert_false(tasks_tried(s) & BIT(DRBD_TASK_RESUME));
+	s.local.went_alone = true;
+	assert_true(tasks_tried(s) & BIT(DRBD_TASK_RESUME));
+	row.copies[0].outdated = 1;
+	assert_false(tasks_tried(s) & BIT(DRBD_TASK_RESUME));
+}
+
 static void a_disk_that_keeps_failing_is_attached_less_often(void **state)
 {
 	struct drbd_situation s = situation((struct drbd_local){.up = true, .diskless = true});
@@ -201,6 +232,8 @@ int main(void)
 	    cmocka_unit_test(both_marks_stay_until_both_copies_are_reclaimed),
 	    cmocka_unit_test(waiting_io_fails_only_for_a_machine_that_is_being_stopped),
 	    cmocka_unit_test(a_secondary_reconnects_once_after_the_primary_has_waited_for_data),
+	    cmocka_unit_test(a_waiting_primary_does_not_connect_while_neither_host_has_a_disk),
+	    cmocka_unit_test(a_returned_disk_resumes_only_if_it_went_on_alone),
 	    cmocka_unit_test(a_disk_that_keeps_failing_is_attached_less_often),
 	    cmocka_unit_test(
 		a_disk_that_has_failed_is_not_promoted_alone_until_it_is_proven_current),
