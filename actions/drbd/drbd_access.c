@@ -169,6 +169,6 @@ const char *drbd_read_obstacle(const struct drbd_local *local)
 	bool compared =
 	    local->connected && !local->peer_diskless && local->disk == DRBD_DISK_UP_TO_DATE;
 	return local->has_failed && !compared
-	           ? "its disk has failed here, so the other copy may be newer"
+	           ? "its disk has failed or was outdated here, so the other copy may be newer"
 	           : NULL;
 }

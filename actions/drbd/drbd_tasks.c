@@ -55,8 +55,8 @@ static bool is_stranded(const struct drbd_situation *s)
 /* A copy with a bad sector does not connect, so the hosts' reports replace DRBD's comparison. */
 static bool is_reported_ahead(const struct drbd_situation *s, const struct drbd_progress *p)
 {
-	return p->unreadable && s->peer_is_behind && s->may_request && s->has_master &&
-	       peer_outdated(s) && !self_outdated(s);
+	return p->unreadable && s->local.went_alone && s->peer_is_behind && s->may_request &&
+	       s->has_master && peer_outdated(s) && !self_outdated(s);
 }
 
 static bool is_current(const struct drbd_situation *s, const struct drbd_progress *p)
@@ -273,11 +273,30 @@ static bool keeps_peer_out(const struct drbd_situation *s, const struct drbd_pro
 	       drbd_may_drop_peer(&s->local) && !s->local.suspended;
 }
 
+/*
+ * If this Primary connects to a peer without a disk, DRBD 8.4 fails or loses the waiting requests,
+ * or crashes. It refuses an older copy, but that begins a generation and looks like a split brain.
+ */
+static bool waits_for_a_disk(const struct drbd_situation *s)
+{
+	if (s->row->kind != DRBD_PER_DISK || !s->local.primary || !s->local.suspended ||
+	    !s->local.diskless || s->local.connected)
+		return false;
+	bool peer_lacks_data =
+	    s->peer.diskless || s->peer.disk == DRBD_DISK_OUTDATED || s->peer_is_behind;
+	if (peer_outdated(s) && !self_outdated(s))
+		return peer_lacks_data || !s->peer.up;
+	/* An old or missing report must not keep the Primary from a current copy. */
+	return peer_lacks_data && s->may_request;
+}
+
 /* These also run while the resource is split or locked. */
 static enum drbd_task urgent_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	if (keeps_peer_out(s, p) && !s->local.standalone && !s->local.in_sync)
 		return DRBD_TASK_HOLD_OFF;
+	if (waits_for_a_disk(s) && !s->local.standalone)
+		return DRBD_TASK_DISCONNECT;
 	if (s->row->disconnected) /* The administrator may still choose either copy. */
 		return DRBD_TASK_NONE;
 	bool unused = !s->machine_runs && !s->machine_busy && !s->locked && s->row->recovery == 0;
@@ -298,17 +317,6 @@ static bool may_thaw(const struct drbd_situation *s)
 	return s->row->kind == DRBD_PER_DISK && !(s->placed_elsewhere && s->local.diskless);
 }
 
-/* A new connection would make DRBD 8.4 fail or lose the waiting requests, or crash. */
-static bool waits_without_any_disk(const struct drbd_situation *s)
-{
-	/* An old or missing report must not keep the Primary from a current copy. */
-	bool peer_has_none = peer_outdated(s) && !self_outdated(s)
-	                         ? s->peer.diskless || !s->peer.up
-	                         : s->peer.diskless && s->may_request;
-	return s->row->kind == DRBD_PER_DISK && s->local.primary && s->local.suspended &&
-	       s->local.diskless && !s->local.connected && peer_has_none;
-}
-
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	bool hit_bad_sector =
@@ -317,15 +325,13 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 		return may_thaw(s) ? DRBD_TASK_THAW : DRBD_TASK_NONE;
 	if (s->row->disconnected)
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
-	if (waits_without_any_disk(s))
-		return s->local.standalone ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
 		return DRBD_TASK_THAW_PEER;
 	if (p->unreadable && s->local.connected && !s->local.diskless) /* Its resync is paused. */
 		return DRBD_TASK_RECONNECT;
 	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now) &&
 	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p) &&
-	           !peer_may_have_old_guest(s);
+	           !peer_may_have_old_guest(s) && !waits_for_a_disk(s);
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
 }
 

@@ -14,7 +14,7 @@
  *     Primary, and its machine has stopped     demote it
  *     StandAlone                               connect it
  *     not StandAlone after `drbd disconnect`   disconnect it
- *     frozen and cut off, with no disk at all  disconnect it until either host has a disk
+ *     frozen, cut off, no current disk at all  stay StandAlone until one returns
  *     frozen although it can reach good data   connect it anew
  *     frozen by a bad sector of the peer       fail the reads of that sector
  *     the Primary has ended its wait for data  connect it anew

@@ -2,7 +2,7 @@
 from typing import Any, Callable
 
 from case import case
-from drbd_fencing import Pair, freeze, per_disk
+from drbd_fencing import Pair, freeze, per_disk, stop_daemon
 from drbd_healing import (await_equal_copies, await_notes_removed, break_disk, found, repair_disk, start_guest,
                           stop_guest)
 from site_of import expect, wait_for
@@ -21,6 +21,12 @@ def expect_healed(pair: Pair, word: str) -> None:
     await_notes_removed(pair)
 
 
+def meet_the_older_copy(pair: Pair) -> None:
+    """essaim avoids this connection, but DRBD can be faster."""
+    script = f"drbdadm connect {pair.name}; dmesg"
+    wait_for(lambda: "Can only connect to data" in pair.sh("b", script), "b refuses the copy on a", step=1)
+
+
 def after_a_late_commit(pair: Pair, link_returns_first: bool) -> None:
     """Only the ledger knows that a is outdated, because DRBD's handler has given up."""
     freeze(pair, "late")
@@ -28,8 +34,9 @@ def after_a_late_commit(pair: Pair, link_returns_first: bool) -> None:
     pair.await_write("b")
     fail_write(pair, "first")
     if link_returns_first:
+        pair.await_state("b", connection="StandAlone")
         pair.site["b"].link(1, True)
-        wait_for(lambda: "Can only connect to data" in pair.sh("b", "dmesg"), "b refuses the older copy", step=1)
+        meet_the_older_copy(pair)
     repair_disk(pair, "b")
     pair.await_write("b")
     pair.site["b"].link(1, True)
@@ -80,4 +87,31 @@ def link_breaks_without_disks(new_site: Callable[..., Any]) -> None:
             pair.sh("b", "sleep 15")  # DRBD and the reconciler have time to connect.
             repair_disk(pair, host)
         expect_healed(pair, order)
+    stop_guest(pair, "b")
+
+
+@case("drbd last copy: a host that left without a master is not taken for current after the other disk fails",
+      lasts=200)
+def outdated_copy_meets_no_disk(new_site: Callable[..., Any]) -> None:
+    """DRBD 8.4 calls an Outdated disk UpToDate once it has met a peer without a disk."""
+    pair = per_disk(Pair(new_site))
+    start_guest(pair, "b")
+    for leave in ("down", "disconnect"):
+        for host in "abc":
+            stop_daemon(pair, host)
+        pair.sh("a", f"drbdadm {leave} {pair.name}")
+        pair.write("b", "alone")
+        fail_write(pair, leave)
+        pair.sh("b", "dmesg -c")
+        for host in "ac":
+            pair.site.start_daemon(host)
+        meet_the_older_copy(pair)
+        pair.site.start_daemon("b")
+        pair.await_master("a")
+        for word in ("take-over", "may-serve"):
+            pair.refuses("a", word, "the other copy may be newer")
+        pair.run("a", "report-peer")
+        pair.await_outdated()
+        repair_disk(pair, "b")
+        expect_healed(pair, leave)
     stop_guest(pair, "b")

@@ -176,6 +176,11 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 {
 	struct vm_uuid owner;
 	const struct drbd_resource *own = drbd_reported(view, users->self, resource->name);
+	/* The report keeps the last generations of a disk that has failed. */
+	uint64_t parted_at =
+	    own != NULL && own->volume_count > 0 && own->volumes[0].generation.known
+		? own->volumes[0].generation.bitmap
+		: 0;
 	struct drbd_situation s = {
 	    .row = resource,
 	    .side = drbd_side_of(view, resource, users->self),
@@ -205,10 +210,10 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	if (!s.local.connected) {
 		s.peer = drbd_local_of(peer);
 		s.peer_bitmap_generation = bitmap_generation_of(peer);
-		s.peer_is_behind =
-		    peer != NULL && s.peer.up && !s.peer.diskless && !s.peer.primary &&
-		    s.local.went_alone && peer->volumes[0].generation.known &&
-		    (peer->volumes[0].generation.current | 1) == (s.bitmap_generation | 1);
+		s.peer_is_behind = peer != NULL && s.peer.up && !s.peer.diskless &&
+		                   !s.peer.primary && parted_at > 1 &&
+		                   peer->volumes[0].generation.known &&
+		                   (peer->volumes[0].generation.current | 1) == (parted_at | 1);
 		enum drbd_split split = drbd_split_of(view, resource);
 		s.split |= split >= DRBD_SPLIT_DETECTED;
 		s.diverged = split == DRBD_SPLIT_DIVERGED || split == DRBD_SPLIT_DETECTED;

@@ -6,6 +6,7 @@
 
 #include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
+#include "node/hand/drbd/fence.h"
 #include "node/hand/drbd/metadata.h"
 #include "proto/text/text.h"
 
@@ -196,6 +197,11 @@ static int may_serve(const struct resource *resource, char **arguments)
 	if (state.peer_primary)
 		fail_with(CAUSE_EXIT(CAUSE_IN_USE),
 		          "the other copy is still in use as Primary: essaim drbd show %s", name);
+	if (resource->peer->outdated == 0 && resource_has_failed(resource) && !state.primary &&
+	    !(state.connected && strcmp(state.peer_disk, "UpToDate") == 0))
+		refuse(
+		    "the copy that would stay has failed or was outdated, so the other copy may be "
+		    "newer: bring that online, or if it is lost, see 'essaim help drbd use-copy'");
 	bad_sector_refuse_resync(resource);
 	printf("allocated=%llu\n",
 	       (unsigned long long)backing_kind_of(resource)->allocated(resource));

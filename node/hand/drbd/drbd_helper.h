@@ -77,7 +77,7 @@ const char *helper_folder(void);
 /* ---- notes.c ---- */
 
 enum note {
-	NOTE_FAILED,     /* The disk has failed since its copy was last proven current. */
+	NOTE_FAILED,     /* The disk has failed or was Outdated since it was last proven current. */
 	NOTE_SIZE,       /* the device's size while bitmap_end.c has shortened it */
 	NOTE_UNUSED,     /* a generation since which nobody has written to this copy alone */
 	NOTE_UNREADABLE, /* the offset of a bad block on the last good copy */

@@ -15,12 +15,14 @@
 #include "node/control/control_frame.h"
 #include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
+#include "node/hand/drbd/metadata.h"
 #include "proto/text/text.h"
 
 #define DEFAULT_SOCKET "/run/essaim/essaim.sock"
 #define PATIENCE_MS 5000
 #define ATTEMPTS 3 /* two requests for one row can collide, and the master can change */
 #define HANDLER_EXIT_WAIT (5 * SECOND)
+#define REFUSAL_MS 2000 /* longer than a handshake, and shorter than the pause before the next */
 #define HANDLER_PEER_IS_OUTDATED 4
 
 /* ---- asking the master, through the daemon ---- */
@@ -96,6 +98,19 @@ bool resource_has_failed(const struct resource *resource)
 void resource_forget_failure(const struct resource *resource)
 {
 	note_remove(resource->row.name, NOTE_FAILED);
+}
+
+void resource_note_if_outdated(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	struct metadata metadata;
+	if (resource->row.kind != DRBD_PER_DISK || resource->row.phase != DRBD_READY ||
+	    module_version() != 8 || resource_has_failed(resource))
+		return;
+	struct drbd_local local = drbd_local_of(resource_report(name));
+	if (local.up ? local.disk == DRBD_DISK_OUTDATED
+	             : metadata_find(resource, &metadata) && metadata.outdated)
+		note_write(name, NOTE_FAILED, 0);
 }
 
 /* ---- the words ---- */
@@ -222,12 +237,28 @@ static int force_resume(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+/*
+ * A Primary without a disk refuses an older copy, but that is connected for a moment and begins an
+ * empty generation. Only writes or a connection that lasts show that this copy is the one in use.
+ */
+static bool may_have_been_refused(const struct resource *resource, const struct drbd_local *local)
+{
+	const char *name = resource->row.name;
+	if (local->primary || !resource_has_failed(resource) ||
+	    resource_state(name).out_of_sync > 0)
+		return false;
+	if (!local->peer_primary)
+		return true;
+	sleep_ms(REFUSAL_MS);
+	return !drbd_local_of(resource_report(name)).peer_primary;
+}
+
 static int report_peer(const struct resource *resource, char **arguments)
 {
 	resource_lock(resource);
 	struct drbd_local local =
 	    drbd_local_of(resource_report_with_generation(resource->row.name));
-	if (drbd_peer_misses_writes(&local))
+	if (drbd_peer_misses_writes(&local) && !may_have_been_refused(resource, &local))
 		ledger_report(resource->row.name);
 	return DRBD_EXIT_DONE;
 }

@@ -6,7 +6,7 @@
  * I/O waits for the peer. At that connection DRBD loses a write that was meant for this disk alone,
  * and the resource hangs until the host is reset.
  *
- * Invariant: in that state the resource stays StandAlone.
+ * Invariant: in that state the resource stays StandAlone, except during a live migration.
  */
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"

@@ -16,6 +16,7 @@
 #define VERSION_9 0x6d
 #define FLAG_CONSISTENT 1
 #define FLAG_FULL_SYNC 8
+#define FLAG_WAS_UP_TO_DATE 16
 
 /* Big-endian and without a checksum. DRBD 8 and 9 have these fields in the same places. */
 struct superblock {
@@ -80,6 +81,7 @@ bool metadata_find(const struct resource *resource, struct metadata *out)
 		return false;
 	out->size = be64toh(super.sectors) * 512;
 	out->consistent = (be32toh(super.flags) & FLAG_CONSISTENT) != 0;
+	out->outdated = out->consistent && (be32toh(super.flags) & FLAG_WAS_UP_TO_DATE) == 0;
 	out->bitmap =
 	    out->superblock + (uint64_t)((int64_t)(int32_t)be32toh(super.bitmap_offset) * 512);
 	/* The bitmaps of several peers are interleaved. */

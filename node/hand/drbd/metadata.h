@@ -24,7 +24,7 @@ struct metadata {
 	char path[DEVICE_PATH_MAX + 1]; /* that has the metadata; the same if that is internal */
 	uint64_t superblock, bitmap;    /* offsets in `path` */
 	uint64_t size;                  /* of the DRBD device, as last recorded */
-	bool consistent;
+	bool consistent, outdated;
 };
 
 /* Reads past the page cache, which misses DRBD's writes. False, with errno: it cannot be read. */

@@ -290,7 +290,8 @@ void resource_connect(const struct resource *resource, bool shared)
 	bool nine = module_version() == 9, exists;
 	if (resource->peer->missing)
 		refuse("the other copy has not been built yet: essaim drbd show %s", name);
-	if (last_copy_waits(resource))
+	/* The target of a migration gets no claim, and the guest may need its disk. */
+	if (!shared && last_copy_waits(resource))
 		refuse("its frozen I/O must resume first: essaim drbd show %s", name);
 	end_restore_size(resource);
 	bad_sector_refuse_resync(resource);
@@ -299,6 +300,7 @@ void resource_connect(const struct resource *resource, bool shared)
 		refuse("this copy must first grow, and needs room for that: essaim storage list");
 	if (resource->own->address[0] != '\0' && !host_has_address(resource->own->address))
 		refuse("no interface has the address %s", resource->own->address);
+	resource_note_if_outdated(resource);
 	if (nine)
 		run_try(WORDS("drbdadm", "new-path", name), &exists);
 	/* DRBD 9 keeps the options of a connection while it is StandAlone. */
@@ -385,6 +387,7 @@ void resource_start(const struct resource *resource)
 	/* A new disk has no recorded size yet, and no marks. */
 	bool blank = !ready && backing_recorded_size(resource) == 0;
 	enum end_state end = blank ? END_SAFE : end_protect(resource, true);
+	resource_note_if_outdated(resource);
 	bool at_once = end == END_SAFE && connects_at_start(resource);
 	for (int attempt = 0; attempt < START_ATTEMPTS && at_once; attempt++) {
 		say(reason, sizeof reason, "%s",

@@ -88,7 +88,8 @@ static bool require_promotable(const struct resource *resource, const struct drb
 	case DRBD_REFUSE_DISK:
 		refuse("this host has no complete copy of %s: essaim drbd show %s", title, name);
 	case DRBD_REFUSE_FAILED:
-		refuse("the disk under %s has failed here, so the other copy may be newer: bring "
+		refuse("the disk under %s has failed or was outdated here, "
+		       "so the other copy may be newer: bring "
 		       "that copy online, or if it is lost, see 'essaim help drbd use-copy'",
 		       title);
 	case DRBD_PEER_IS_PRIMARY:

@@ -106,6 +106,7 @@ static void a_copy_with_a_bad_sector_is_proven_current_by_a_live_report(void **s
 		set_connected(false);
 		situation.local.primary = false;
 		progress.unreadable = obstacle != 1;
+		situation.local.went_alone = true;
 		situation.peer_is_behind = obstacle != 2;
 		situation.may_request = obstacle != 3;
 		situation.has_master = obstacle != 4;

@@ -174,11 +174,19 @@ static void a_waiting_primary_does_not_connect_while_neither_host_has_a_disk(voi
 	assert_int_equal(tasks_tried(s) & either, 0); /* That report may be old. */
 	s.may_request = true;
 	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_DISCONNECT));
+	s.locked = true;
+	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_DISCONNECT));
+	s.locked = false;
 	s.local.standalone = true;
 	assert_int_equal(tasks_tried(s) & either, 0);
 	s.peer.diskless = false;
 	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_RECONNECT));
-	s.peer.up = false;
+	s.peer_is_behind = true;
+	assert_int_equal(tasks_tried(s) & either, 0);
+	s.peer_is_behind = false;
+	s.peer.disk = DRBD_DISK_OUTDATED;
+	assert_int_equal(tasks_tried(s) & either, 0);
+	s.peer = (struct drbd_local){0};
 	assert_int_equal(tasks_tried(s) & either, BIT(DRBD_TASK_RECONNECT));
 	row.copies[1].outdated = 1;
 	assert_int_equal(tasks_tried(s) & either, 0);
