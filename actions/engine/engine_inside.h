@@ -167,6 +167,7 @@ struct execution {
 /* A request that waits for answers from hosts, or has done so. */
 struct check {
 	bool waits, has_request;
+	bool behind_expiry; /* It waits for the locks of an expiry. */
 	struct request_id id;
 	instant began, due, until, repeated_at;
 	enum engine_result result;
@@ -273,6 +274,8 @@ void locks_hash(struct slot *slot);
 struct slot *locks_taken(struct engine *e, const struct verb *verb, const struct lock_list *list, const char **out_name);
 /* Does the slot hold a lock that `list` may not wait for? */
 bool locks_exclude(const struct slot *slot, const struct lock_list *list);
+/* A queued operation that does not need `node` waits for one of the slot's locks. */
+bool locks_delay_other_nodes(const struct engine *e, const struct slot *slot, node_id node);
 void locks_say(struct engine *e, const struct slot *holder, const char *name, struct step_why *why);
 /* Calls `begin` for each queued operation that may begin now, in the order of their numbers. */
 void locks_queue(struct engine *e, void (*begin)(struct engine *e, struct slot *slot));

@@ -202,6 +202,19 @@ static bool share_a_lock(const struct slot *a, const struct slot *b)
 	return false;
 }
 
+bool locks_delay_other_nodes(const struct engine *e, const struct slot *slot, node_id node)
+{
+	for (uint32_t i = 0; i < e->ordered_count; i++) {
+		const struct slot *other = &e->slots[e->ordered[i]];
+		bool delayed = waits_in_queue(other) && share_a_lock(slot, other);
+		for (uint32_t t = 0; t < other->row.target_count; t++)
+			delayed = delayed && other->row.targets[t] != node;
+		if (delayed)
+			return true;
+	}
+	return false;
+}
+
 /* Finds the conflicts with earlier or running operations that the table of hashes cannot show. */
 static bool blocked_by_name(const struct engine *e, const struct slot *slot)
 {

@@ -333,7 +333,10 @@ static void dispatch(struct engine *e, struct slot *slot, const struct leg *leg)
 {
 	if (slot->dispatch_at > e->now.boot || !output_room(e, TURN_EFFECTS, TURN_BYTES))
 		return;
-	if (is_declared_dead(e, slot->row.targets[leg->where])) {
+	node_id node = slot->row.targets[leg->where];
+	if (is_declared_dead(e, node)) {
+		if (locks_delay_other_nodes(e, slot, node)) /* such as that of a shared volume group */
+			master_abandon_if_dead(e, slot);
 		slot->dispatch_at = e->now.boot + RESEND;
 		return;
 	}
@@ -426,7 +429,7 @@ void master_abandon_if_dead(struct engine *e, struct slot *slot)
 	    !is_declared_dead(e, slot->row.targets[leg_of(slot->verb, &slot->row).where]))
 		return;
 	slot->abandon = true;
-	say(slot->wish, sizeof(slot->wish), "abandoned because its node is dead and a machine needs its lock");
+	say(slot->wish, sizeof(slot->wish), "abandoned because its node is dead and another operation needs its lock");
 }
 
 /* True: the verb does not wait for this leg's node, and its decision takes the place of a report. */
@@ -442,7 +445,7 @@ static bool silence_decides(struct engine *e, struct slot *slot, const struct le
 	enum silence_action action = slot->verb->silence(&context, slot->row.targets[leg->where], &why);
 	if (action == SILENCE_WAIT)
 		return false;
-	report.state = action == SILENCE_SKIP ? LEG_DONE : LEG_FAILED;
+	report.state = action == SILENCE_SKIP ? LEG_DONE : action == SILENCE_UNDO ? LEG_UNDONE : LEG_FAILED;
 	if (!strstr(slot->row.text, why.text))
 		memcpy(report.text, why.text, sizeof(report.text));
 	slot->report = report;

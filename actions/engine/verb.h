@@ -291,6 +291,8 @@ struct plan_context {
 	const char *confirmed; /* a memo whose keys are the kept states that this command deletes; or NULL */
 };
 
+#define WHO_DAEMON "essaimd" /* `who` of the requests that a daemon makes on its own */
+
 /* Rows of other tables that change with the outcome, in the same transaction. */
 #define VERB_CHANGES_MAX 4
 
@@ -309,6 +311,7 @@ enum silence_action {
 	SILENCE_WAIT,
 	SILENCE_SKIP, /* go on as if the leg were done */
 	SILENCE_FAIL, /* the leg failed, and what it did stays */
+	SILENCE_UNDO, /* the leg failed, and cannot have changed anything */
 };
 
 struct verb {

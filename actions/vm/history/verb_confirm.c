@@ -12,6 +12,7 @@
 #include "actions/storage/disk_steps.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/history/kept_stand_in.h"
@@ -409,11 +410,11 @@ static void reduce_as_planned(CONTEXT)
 		kept_hand_over(context->view, stand_in, &kept);
 }
 
-static bool next_due(CONTEXT)
+static bool next_due(CONTEXT, node_id node)
 {
 	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
 		reduce_as_planned(context);
-		if (kept.source == context->self && volume_memo_is(context, kept.tag, "due"))
+		if (kept.source == node && volume_memo_is(context, kept.tag, "due"))
 			return true;
 	}
 	return false;
@@ -468,7 +469,7 @@ static CHECK(any_due)
 {
 	if (ledger_has_operation(context, why) != STEP_OK)
 		return STEP_WAIT;
-	if (!next_due(context))
+	if (!next_due(context, context->self))
 		return STEP_SKIP;
 	if (vm_walk(context->view, needs_kept_disk, why))
 		return STEP_FAILED;
@@ -565,6 +566,25 @@ static JUDGE(tags_read_or_deleted)
 	    reason.text);
 }
 
+/* A lost host must not keep the old disks locked, because they may be all that is left. */
+static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
+{
+	struct engine_member host = {.name = "a node that left"};
+	bool dead = leave_surely_off(context->view, node);
+	if (!dead && !vm_node_is_mute(context))
+		return SILENCE_WAIT;
+	view_member_by_id(context->view, node, &host);
+	if (context->operation->step == 0 && !next_due(context, node)) {
+		verdict_why(why, STEP_FAILED, UNCHECKED "'%s' stopped answering", host.name);
+		return SILENCE_UNDO;
+	}
+	/* A host that is only cut off may still be deleting. */
+	verdict_why(why, STEP_FAILED,
+	            "'%s' has died, and may have deleted some of the old disks: essaim volume kept",
+	            host.name);
+	return dead ? SILENCE_FAIL : SILENCE_WAIT;
+}
+
 /* False: there is no room for the change. */
 static bool drop_record(CONTEXT, struct verb_changes *out, struct step_why *why)
 {
@@ -635,7 +655,7 @@ static const struct verb_argument volume_arguments[] = {
 #define CONFIRM(name, table)                                                                       \
 	.noun = (name), .verb = "confirm", .help = "delete the disks that a migration has kept",   \
 	.steps = (table), .step_count = sizeof(table) / sizeof(table)[0], .rows = rows,            \
-	.level = DISKS_LEVEL, .destroys = true
+	.level = DISKS_LEVEL, .destroys = true, .silence = silence
 
 static const struct verb observing_vm = {CONFIRM("vm", observing_steps)};
 static const struct verb observing_volume = {CONFIRM("volume", observing_steps)};

@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/migration/migration_steps.h"
+#include "actions/vm/migration/vm_leave.h"
 #include "proto/text/shell.h"
 
 static struct disk_list record; /* Both are large, and used for the length of one call. */
@@ -130,6 +132,13 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	                                    : kept_change(out, &record, true);
 }
 
+static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
+{
+	verdict_why(why, STEP_FAILED, "its node stopped answering: try again");
+	return vm_node_is_mute(context) || leave_surely_off(context->view, node) ? SILENCE_UNDO
+	                                                                         : SILENCE_WAIT;
+}
+
 static const struct verb_step steps[] = {
     {.name = "drop the record", .check = migration_ledger_follows, .harmless = true},
 };
@@ -144,4 +153,5 @@ const struct verb verb_forget_interrupted = {
     .step_count = sizeof steps / sizeof steps[0],
     .plan = plan,
     .rows = rows,
+    .silence = silence,
 };

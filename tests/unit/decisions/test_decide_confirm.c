@@ -1,4 +1,5 @@
 /* The guards of `vm confirm`, `volume confirm` and expiry. */
+#include "actions/vm/history/interruption.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
 static void a_kept_disk_stays_while_a_guest_has_it_or_misses_it(void **state)
@@ -237,6 +238,29 @@ static void the_first_step_must_see_the_new_disks(void **state)
 		assert_only_in("fine missing killed",
 		               command.word_count == 2 && strcmp(command.words[1], WEB_UUID) == 0);
 		assert_only_in("unmanaged", strstr(command.input, "/srv/new") != NULL);
+	}
+}
+
+static void a_lost_host_does_not_keep_the_old_disks_locked(void **state)
+{
+	const struct verb *verb = verb_vm_confirm.revised;
+	FOR_VARIANTS("target-slow target-mute target-dead source-mute source-dead both-mute")
+	{
+		node_id lost = is("source-mute source-dead both-mute") ? A : B;
+		migrate_to(is("both-mute") ? A : B);
+		give("name", "web");
+		assert_true(is_accepted("vm", "confirm"));
+		launch();
+		op->step = is("source-mute source-dead") ? 3 : 0;
+		silence(lost, is("target-dead source-dead"));
+		struct step_context waiting = *context();
+		waiting.unanswered = (is("target-mute source-mute both-mute") ? 15 : 1) * SECOND;
+		enum silence_action action = verb->silence(&waiting, lost, &why);
+		assert_only_in("target-mute target-dead", action == SILENCE_UNDO);
+		assert_only_in("source-dead", action == SILENCE_FAIL);
+		assert_only_in("target-slow source-mute both-mute", action == SILENCE_WAIT);
+		assert_int_equal(verb_forget_interrupted.silence(&waiting, lost, &why),
+		                 is("target-slow") ? SILENCE_WAIT : SILENCE_UNDO);
 	}
 }
 
@@ -587,6 +611,7 @@ int main(void)
 	    cmocka_unit_test(one_check_does_not_cover_another_successor),
 	    cmocka_unit_test(a_disk_goes_only_with_the_earlier_states_that_need_it),
 	    cmocka_unit_test(the_first_step_must_see_the_new_disks),
+	    cmocka_unit_test(a_lost_host_does_not_keep_the_old_disks_locked),
 	    cmocka_unit_test(a_host_deletes_only_its_chosen_and_unused_disks),
 	    cmocka_unit_test(only_the_volumes_of_the_record_are_removed),
 	    cmocka_unit_test(a_replaced_volume_goes_after_the_check_of_its_successor),

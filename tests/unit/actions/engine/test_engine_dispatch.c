@@ -85,6 +85,37 @@ static void a_host_that_was_declared_dead_gets_no_orders(void **state)
 	assert_non_null(strstr(progress_of(1).waits, "'n2' was declared dead"));
 }
 
+static bool other_host_is_dead(void *context, enum registry_kind kind, struct bytes name,
+                               struct registry_row *out)
+{
+	uint8_t other[HOST_NAME_SIZE];
+	host_name(OTHER, other);
+	return name.size == sizeof other && memcmp(name.data, other, sizeof other) == 0 &&
+	       every_host_is_dead(context, kind, name, out);
+}
+
+static void a_dead_host_does_not_hold_up_the_queue_of_other_hosts(void **state)
+{
+	FOR_VARIANTS("dead alive same-host other-lock")
+	{
+		begin();
+		if (!is("alive"))
+			a->view.row = other_host_is_dead;
+		struct operation_row holder = operation(1, OPERATION_RUNNING);
+		struct operation_row queued = operation(2, OPERATION_QUEUED);
+		queued.target_count = 1;
+		queued.targets[0] = is("same-host") ? OTHER : SELF;
+		locks_add(&holder.locks, true, "pool");
+		locks_add(&queued.locks, true, is("other-lock") ? "disk" : "pool");
+		a->engine->settings.running_per_node = 0;
+		step_operation(holder);
+		step_operation(queued);
+		step_time(RESEND);
+		step_time(RESEND);
+		assert_only_in("dead", traced(ENGINE_RULE_ENDED));
+	}
+}
+
 static void progress_blames_no_other_node_for_a_removed_target(void **state)
 {
 	begin();
@@ -208,6 +239,7 @@ int main(void)
 	    cmocka_unit_test(a_changed_row_is_sent_at_once_and_a_new_leg_has_no_report),
 	    cmocka_unit_test(a_leg_that_has_ended_is_neither_cancelled_nor_sent_again),
 	    cmocka_unit_test(a_host_that_was_declared_dead_gets_no_orders),
+	    cmocka_unit_test(a_dead_host_does_not_hold_up_the_queue_of_other_hosts),
 	    cmocka_unit_test(progress_blames_no_other_node_for_a_removed_target),
 	    cmocka_unit_test(a_report_is_passed_on_to_those_who_wait_for_that_operation),
 	    cmocka_unit_test(

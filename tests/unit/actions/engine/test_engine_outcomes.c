@@ -247,13 +247,16 @@ static enum silence_action silence(const struct step_context *context, node_id n
 
 static void a_verb_may_decide_for_a_silent_target(void **state)
 {
-	FOR_VARIANTS("wait skip fail withdrawn")
+	FOR_VARIANTS("wait skip fail undo withdrawn")
 	{
 		begin();
 		make_verb.level = 1;
 		ask(make("web"));
 		make_verb.silence = silence;
-		on_silence = is("wait") ? SILENCE_WAIT : is("fail") ? SILENCE_FAIL : SILENCE_SKIP;
+		on_silence = is("wait")   ? SILENCE_WAIT
+		             : is("fail") ? SILENCE_FAIL
+		             : is("undo") ? SILENCE_UNDO
+		                          : SILENCE_SKIP;
 		step_time(RESEND - 1);
 		assert_int_equal(effects(DO_PROPOSE), 0);
 		if (is("withdrawn")) {
@@ -266,7 +269,8 @@ static void a_verb_may_decide_for_a_silent_target(void **state)
 		assert_int_equal(dispatched()->step, FIRST_LEG);
 		assert_only_in("skip", outcome()->state == OPERATION_DONE);
 		assert_only_in("fail", outcome()->state == OPERATION_FAILED);
-		assert_string_equal(outcome()->text, is("skip fail") ? "n2 is off" : "");
+		assert_only_in("undo", outcome()->state == OPERATION_UNDONE);
+		assert_string_equal(outcome()->text, is("skip fail undo") ? "n2 is off" : "");
 	}
 }
 
