@@ -92,8 +92,8 @@ void ha_return_step(struct ha *ha, const struct engine_view *view, const struct 
 	if (!row.dead || !has_master(ha, now))
 		return;
 	say(seen, sizeof seen, "%llu", (unsigned long long)version);
-	ha_request(
-	    ha,
-	    (struct ha_request){.who = "essaimd", .noun = "node", .verb = "back", .option = "seen"},
-	    "", seen);
+	ha_request(ha,
+	           (struct ha_request){
+		       .who = WHO_DAEMON, .noun = "node", .verb = "back", .option = "seen"},
+	           "", seen);
 }

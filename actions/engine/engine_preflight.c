@@ -7,6 +7,8 @@
  *      answers are dropped. A request that waits for answers therefore delays nothing else.
  *   2. The operation takes its locks in the step in which its last answer is judged.
  *   3. A request that was refused after waiting gets the same answer if it is sent again.
+ *   4. Nobody can foresee an expiry, so its locks refuse a request only after half of the request's
+ *      time. The request is planned again when they are free.
  */
 #include <errno.h>
 #include <string.h>
@@ -105,12 +107,19 @@ static bool targets_answer(struct engine *e, const struct verb *verb, struct ste
 	return true;
 }
 
-static enum engine_result judge(struct engine *e, struct preflight *p,
+static bool is_expiry(const struct slot *slot)
+{
+	return slot->verb != NULL && slot->verb->destroys && strcmp(slot->row.who, WHO_DAEMON) == 0;
+}
+
+static enum engine_result judge(struct engine *e, struct check *c,
                                 const struct preflight_call *call, struct step_why *why)
 {
+	struct preflight *p = &memory_of(e, c)->preflight;
 	const struct engine_request *request = call->request;
 	const struct verb *verb = verb_find(call->verbs, request->noun, request->verb);
 	int status = preflight_plan(p, call, why);
+	c->behind_expiry = false;
 	if (p->planned && !targets_answer(e, verb, why))
 		status = -EHOSTUNREACH;
 	e->category = cause_of_error(status);
@@ -125,6 +134,7 @@ static enum engine_result judge(struct engine *e, struct preflight *p,
 	locks_say(e, holder, name, why);
 	if (verb->outranks_dead && !request->dry_run)
 		master_abandon_if_dead(e, holder);
+	c->behind_expiry = is_expiry(holder) && strcmp(request->who, WHO_DAEMON) != 0;
 	return ENGINE_LOCKED;
 }
 
@@ -132,6 +142,7 @@ static void begin_waiting(struct engine *e, struct check *c, const struct engine
 {
 	*c = (struct check){
 	    .waits = true,
+	    .behind_expiry = c->behind_expiry,
 	    .id = request->id,
 	    .began = e->now.boot,
 	    .until = e->now.boot + (request->patience > 0 ? request->patience : DEFAULT_PATIENCE)};
@@ -145,7 +156,10 @@ static void keep_waiting(struct engine *e, struct check *c, const struct preflig
 	struct preflight *p = &m->preflight;
 	if (p->planned)
 		m->locks = e->plan.locks;
-	preflight_send(p, call, send_question, e);
+	if (c->behind_expiry)
+		preflight_forget(p);
+	else
+		preflight_send(p, call, send_question, e);
 	if (p->retries)
 		m->why = p->waits_for;
 	c->due = e->now.boot + (p->unanswered > 0 ? LOOK_EVERY : PREFLIGHT_RETRY);
@@ -165,12 +179,15 @@ enum engine_result check_operation(struct engine *e, const struct engine_request
 	if (c == NULL)
 		c = find_free(e, &may_wait);
 	struct check_memory *m = memory_of(e, c);
+	bool half_over = c->waits && e->now.boot >= c->began + (c->until - c->began) / 2;
 	if (!c->waits || m->preflight.retries)
 		preflight_forget(&m->preflight);
 	else
-		m->preflight.hurries = e->now.boot >= c->began + (c->until - c->began) / 2;
+		m->preflight.hurries = half_over;
 	e->checked = &m->preflight;
-	enum engine_result result = judge(e, &m->preflight, &call, why);
+	enum engine_result result = judge(e, c, &call, why);
+	if (c->behind_expiry && may_wait && !half_over)
+		result = ENGINE_CHECKING;
 	if (result == ENGINE_CHECKING && !c->waits && may_wait)
 		begin_waiting(e, c, request);
 	if (!c->waits)
@@ -248,12 +265,13 @@ void check_keep_request(struct engine *e, const struct engine_request *request)
 }
 
 /* The sender then repeats its request less often, and does not suspect the link. */
-static void report_waiting(struct engine *e, const struct request_id *id)
+static void report_waiting(struct engine *e, const struct check *c)
 {
-	const struct engine_progress progress = {
-	    .time_left = -1, .step_age = -1, .waits = "asking the hosts"};
+	struct engine_progress progress = {.time_left = -1, .step_age = -1};
+	say(progress.waits, sizeof progress.waits, "%s",
+	    c->behind_expiry ? "waiting for an expiry to end" : "asking the hosts");
 	struct engine_effect *effect = output_add(e, DO_PROGRESS);
-	effect->progress.request = *id;
+	effect->progress.request = c->id;
 	effect->progress.progress = output_copy(e, &progress, sizeof progress);
 }
 
@@ -264,7 +282,7 @@ bool check_repeated(struct engine *e, const struct engine_request *request)
 			continue;
 		if (c->waits) {
 			c->repeated_at = e->now.boot;
-			report_waiting(e, &c->id);
+			report_waiting(e, c);
 			return true;
 		}
 		if (c->result != ENGINE_DONE && request->ask == ASK_START) {

@@ -31,7 +31,7 @@ static void send_request(struct body *body, duration patience)
 
 void vm_ask_operation(struct body *body, const char *noun, const char *verb, const struct arguments *arguments, duration patience)
 {
-	request = (struct engine_request){.ask = ASK_START, .detach = true, .who = "essaimd", .arguments = *arguments};
+	request = (struct engine_request){.ask = ASK_START, .detach = true, .who = WHO_DAEMON, .arguments = *arguments};
 	say(request.noun, sizeof request.noun, "%s", noun);
 	say(request.verb, sizeof request.verb, "%s", verb);
 	send_request(body, patience);

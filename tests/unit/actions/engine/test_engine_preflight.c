@@ -88,6 +88,38 @@ static void an_operation_that_takes_the_lock_is_not_delayed_and_voids_the_answer
 	}
 }
 
+static void a_request_waits_for_the_locks_of_an_expiry(void **state)
+{
+	FOR_VARIANTS("ends lasts user-deletes daemon-makes daemon-asks")
+	{
+		alone_begin(&a);
+		struct engine_request holder =
+		    is("daemon-makes") ? alone_make(&a, "x", false) : erase("x");
+		struct engine_request request = erase("x");
+		if (!is("user-deletes"))
+			say(holder.who, sizeof holder.who, WHO_DAEMON);
+		if (is("daemon-asks"))
+			say(request.who, sizeof request.who, WHO_DAEMON);
+		request.patience = 10 * SECOND;
+		alone_ask(&a, &holder);
+		answer(a.question, false, "");
+		const uint64_t asked = a.question;
+		assert_only_in("ends lasts", alone_ask(&a, &request) == NULL);
+		alone_pass(&a, 4 * SECOND);
+		assert_int_equal(a.question, asked);
+		if (is("ends")) {
+			alone_ask(&a, &request);
+			assert_string_equal(a.progress.waits, "waiting for an expiry to end");
+			alone_finish(&a, COMMAND_EXITED, 0, "");
+		}
+		alone_pass(&a, 2 * SECOND);
+		assert_only_in("ends", last_result() != ENGINE_LOCKED);
+		answer(asked + 1, false, "");
+		assert_only_in("ends", a.question == asked + 1 && a.run != 0);
+		alone_end(&a);
+	}
+}
+
 static void a_repeated_request_is_checked_once_and_stays_refused(void **state)
 {
 	alone_begin(&a);
@@ -167,6 +199,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(every_way_in_needs_the_consent_of_the_host),
 	    cmocka_unit_test(an_operation_that_takes_the_lock_is_not_delayed_and_voids_the_answer),
+	    cmocka_unit_test(a_request_waits_for_the_locks_of_an_expiry),
 	    cmocka_unit_test(a_repeated_request_is_checked_once_and_stays_refused),
 	    cmocka_unit_test(the_request_of_a_client_that_has_gone_is_dropped),
 	    cmocka_unit_test(a_deletion_that_has_waited_in_the_queue_asks_again),

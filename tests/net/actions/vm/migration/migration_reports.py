@@ -7,6 +7,7 @@ from typing import Any
 import counter
 from case import case
 from cluster import expect, wait_for
+from hand import child_of
 from migration import kill_libvirt, libvirt_pid, rolled_back
 from migration_advice import arrived, counting, moves, obey
 from migration_guests import MIB, advice, follow, state, to
@@ -147,3 +148,26 @@ def target_returns(clusters: list[Any]) -> None:
     s.file(2, s.path).rename(s.file(2, f"{FOLDER}/newer.raw"))
     moves(s, "web")
     s.runs_on(2, boots=2)
+
+
+@case("migration reports: the target dies during an expiry, and the guest returns to its old state", lasts=30)
+def dies_during_expiry(clusters: list[Any]) -> None:
+    """frankframework/frankframework#2704, PegaProx/project-pegaprox#436."""
+    s = Site(clusters)
+    s.create(FOLDER)
+    number = s.migrate(2)["operation"]
+    s.runs_on(2)
+    s.lead(3)
+    os.kill(libvirt_pid(s, 2), signal.SIGSTOP)
+    s.c.essaim(3, "cluster", "set", "keep-sources", "1s", as_json=False)
+    wait_for(lambda: "volume confirm" in s.c.essaim(3, "op", "list", as_json=False), "the expiry runs", 60)
+    os.kill(child_of(s.c[2].process.pid), signal.SIGSTOP)  # It must not report the end of its hand.
+    die(s.h, 2)
+    os.kill(libvirt_pid(s, 2), signal.SIGCONT)
+    s.h[2].virsh("destroy", "web")
+    revert = ("vm", "revert", "web", "--to", number, "--confirm", "web")
+    wait_for(lambda: "declare-dead n2" in s.c.refused(3, *revert), "n2 is unreachable", 60, 0.5)
+    s.c.essaim(3, "node", "declare-dead", "n2", "--confirm", "n2", as_json=False)
+    s.c.essaim(3, *revert, as_json=False)
+    essaim(s.h, 3, "start", "web")
+    s.counts_on(1, boots=2)
