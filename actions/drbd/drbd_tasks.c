@@ -357,9 +357,14 @@ static bool is_refused_by_peer(const struct drbd_situation *s)
 	       s->peer_bitmap_generation != 0 && !s->peer.primary && !is_stranded(s);
 }
 
+static bool must_forget_failure(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return is_current(s, p) && s->row->kind == DRBD_PER_DISK && !p->failure_forgotten;
+}
+
 static enum drbd_task disk_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
-	if (is_current(s, p) && s->row->kind == DRBD_PER_DISK && !p->failure_forgotten)
+	if (must_forget_failure(s, p))
 		return DRBD_TASK_FORGET_FAILURE;
 	if (must_announce(s, p))
 		return DRBD_TASK_ANNOUNCE;
@@ -429,6 +434,9 @@ static void find_local_tasks(const struct drbd_situation *s, struct drbd_progres
 	if (!progress->brought_up || !s->local.up)
 		return;
 	wanted[URGENT] = urgent_task(s, progress);
+	/* A backup can lock the resource for hours, and the note would prevent a fail-over. */
+	if (!s->split && s->local.in_sync && must_forget_failure(s, progress))
+		wanted[DISK] = DRBD_TASK_FORGET_FAILURE;
 	if (s->split || s->locked)
 		return;
 	wanted[ROLE] =

@@ -90,28 +90,43 @@ def link_breaks_without_disks(new_site: Callable[..., Any]) -> None:
     stop_guest(pair, "b")
 
 
+def start_before_the_disk(pair: Pair) -> None:
+    """The resource comes up on a without its disk, as if a pool were imported late."""
+    pair.site["b"].link(1, False)
+    break_disk(pair, "a")
+    pair.site.start_daemon("a")
+    pair.await_state("a", disk="Diskless")
+    repair_disk(pair, "a")
+    pair.await_state("a", disk="Outdated")
+    pair.site["b"].link(1, True)
+
+
 @case("drbd last copy: a host that left without a master is not taken for current after the other disk fails",
       lasts=200)
 def outdated_copy_meets_no_disk(new_site: Callable[..., Any]) -> None:
     """DRBD 8.4 calls an Outdated disk UpToDate once it has met a peer without a disk."""
     pair = per_disk(Pair(new_site))
     start_guest(pair, "b")
-    for leave in ("down", "disconnect"):
+    for leave, late_disk in (("down", False), ("disconnect", False), ("down", True)):
+        word = f"{leave}-{late_disk}"
         for host in "abc":
             stop_daemon(pair, host)
         pair.sh("a", f"drbdadm {leave} {pair.name}")
         pair.write("b", "alone")
-        fail_write(pair, leave)
+        fail_write(pair, word)
         pair.sh("b", "dmesg -c")
-        for host in "ac":
-            pair.site.start_daemon(host)
+        if late_disk:
+            start_before_the_disk(pair)
+        else:
+            pair.site.start_daemon("a")
+        pair.site.start_daemon("c")
         meet_the_older_copy(pair)
         pair.site.start_daemon("b")
         pair.await_master("a")
-        for word in ("take-over", "may-serve"):
-            pair.refuses("a", word, "the other copy may be newer")
+        for command in ("take-over", "may-serve"):
+            pair.refuses("a", command, "the other copy may be newer")
         pair.run("a", "report-peer")
         pair.await_outdated()
         repair_disk(pair, "b")
-        expect_healed(pair, leave)
+        expect_healed(pair, word)
     stop_guest(pair, "b")

@@ -64,8 +64,10 @@ static int bring_up(const struct resource *resource, char **arguments)
 	note_socket(arguments[0]);
 	bad_sector_finish(resource);
 	resource_up(resource);
-	if (was_up && resource->row.kind == DRBD_PER_DISK)
+	if (was_up && resource->row.kind == DRBD_PER_DISK) {
+		resource_note_if_outdated(resource, false);
 		apply_new_options(resource);
+	}
 	note_for_shutdown(resource);
 	if (has_fast_guest(resource))
 		puts(DRBD_FAST_KEY "=yes");

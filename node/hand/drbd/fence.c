@@ -100,16 +100,15 @@ void resource_forget_failure(const struct resource *resource)
 	note_remove(resource->row.name, NOTE_FAILED);
 }
 
-void resource_note_if_outdated(const struct resource *resource)
+void resource_note_if_outdated(const struct resource *resource, bool will_attach)
 {
 	const char *name = resource->row.name;
 	struct metadata metadata;
 	if (resource->row.kind != DRBD_PER_DISK || resource->row.phase != DRBD_READY ||
 	    module_version() != 8 || resource_has_failed(resource))
 		return;
-	struct drbd_local local = drbd_local_of(resource_report(name));
-	if (local.up ? local.disk == DRBD_DISK_OUTDATED
-	             : metadata_find(resource, &metadata) && metadata.outdated)
+	if (will_attach ? metadata_find(resource, &metadata) && metadata.outdated
+	                : drbd_local_of(resource_report(name)).disk == DRBD_DISK_OUTDATED)
 		note_write(name, NOTE_FAILED, 0);
 }
 

@@ -64,10 +64,11 @@ void resource_unlock(void);
 bool resource_has_failed(const struct resource *resource);
 void resource_forget_failure(const struct resource *resource);
 /*
- * Makes an Outdated disk count as failed. Call it before connecting: DRBD 8.4 makes that disk
- * UpToDate when it meets a peer without one, and there may have been no master to mark it.
+ * Makes an Outdated disk count as failed. Call it before attaching or connecting: DRBD 8.4 makes
+ * that disk UpToDate when it meets a peer without one, and there may have been no master to mark
+ * it.
  */
-void resource_note_if_outdated(const struct resource *resource);
+void resource_note_if_outdated(const struct resource *resource, bool will_attach);
 /* After `fail-io` the old user must not reach any data. Once it has let go, this starts afresh. */
 bool has_failed_io(const struct resource *resource, const struct drbd_local *local);
 /* Returns only if the ledger has committed that the peer is outdated. */

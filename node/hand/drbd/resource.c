@@ -300,7 +300,7 @@ void resource_connect(const struct resource *resource, bool shared)
 		refuse("this copy must first grow, and needs room for that: essaim storage list");
 	if (resource->own->address[0] != '\0' && !host_has_address(resource->own->address))
 		refuse("no interface has the address %s", resource->own->address);
-	resource_note_if_outdated(resource);
+	resource_note_if_outdated(resource, false);
 	if (nine)
 		run_try(WORDS("drbdadm", "new-path", name), &exists);
 	/* DRBD 9 keeps the options of a connection while it is StandAlone. */
@@ -323,6 +323,7 @@ void resource_prepare_disk(const struct resource *resource, const struct drbd_lo
 	if (end_protect(resource, false) == END_UNKNOWN)
 		fail("cannot read or update DRBD's metadata: drbdadm apply-al %s",
 		     resource->row.name);
+	resource_note_if_outdated(resource, true);
 	if (!file.ours || module_version() != 8)
 		return;
 	/* If an attachment changes the size, DRBD 8.4 loses the marks of its activity log. */
@@ -387,7 +388,7 @@ void resource_start(const struct resource *resource)
 	/* A new disk has no recorded size yet, and no marks. */
 	bool blank = !ready && backing_recorded_size(resource) == 0;
 	enum end_state end = blank ? END_SAFE : end_protect(resource, true);
-	resource_note_if_outdated(resource);
+	resource_note_if_outdated(resource, true);
 	bool at_once = end == END_SAFE && connects_at_start(resource);
 	for (int attempt = 0; attempt < START_ATTEMPTS && at_once; attempt++) {
 		say(reason, sizeof reason, "%s",

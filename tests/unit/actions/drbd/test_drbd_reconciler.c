@@ -228,6 +228,8 @@ static void a_disk_that_has_failed_is_not_promoted_alone_until_it_is_proven_curr
 	s.local.in_sync = true;
 	assert_int_equal(drbd_judge_promotion(&row, 0, &s.local), DRBD_PROMOTE);
 	assert_true(tasks_tried(s) & BIT(DRBD_TASK_FORGET_FAILURE));
+	s.locked = true;
+	assert_true(tasks_tried(s) & BIT(DRBD_TASK_FORGET_FAILURE));
 }
 
 int main(void)
