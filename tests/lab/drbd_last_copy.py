@@ -32,6 +32,9 @@ def after_a_late_commit(pair: Pair, link_returns_first: bool) -> None:
     freeze(pair, "late")
     pair.site["b"].link(0, True)
     pair.await_write("b")
+    if link_returns_first:  # The daemon reads the new generation before the counters, and cannot without the disk.
+        wait_for(lambda: pair.essaim(f"drbd show {pair.name}", on="b")["resources"][0]["out_of_sync"] > 0,
+                 "b reports that it has written alone", step=1)
     fail_write(pair, "first")
     if link_returns_first:
         pair.await_state("b", connection="StandAlone")
@@ -49,6 +52,7 @@ def after_a_resume_without_a_master(pair: Pair) -> None:
     pair.await_write("b")
     fail_write(pair, "second")
     repair_disk(pair, "b")
+    pair.await_state("b", disk="Consistent")  # Until then, the finding can be that of the first freeze.
     found(pair, "DRBD_FROZEN", "b", "essaim drbd resume mirror/web")
     pair.site["b"].link(1, True)
     pair.refuses("b", "reconnect", "must resume first")
