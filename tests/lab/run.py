@@ -7,6 +7,7 @@ process and namespaces of its own; what one says is printed when it ends. Ends w
 """
 import argparse
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -24,20 +25,31 @@ import lab  # namespaces of our own: the machines' networks are multicast groups
 from case import CASES, load
 
 LIMIT_S = int(os.environ.get("ESSAIM_LAB_LIMIT_S", 2400))  # of one scenario, or three times its usual duration
+REPORT_S = 300  # for collecting the logs of a scenario that has run out of time
 BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(os.path.dirname(HERE)), "build"))
 
 
-def run_one(sentence, function, keep):
+class OutOfTime(BaseException):
+    """Not an Exception, so that no scenario takes it for an expected failure."""
+
+
+def run_one(sentence, function, keep, limit_s):
     started, sites, wrong = time.monotonic(), [], []
+
+    def interrupt(*_):
+        raise OutOfTime(f"the scenario has not ended within {limit_s} s; ESSAIM_LAB_LIMIT_S allows more")
 
     def site(kind=None, **settings):
         from site_of import Site
         sites.append((kind or Site)(BUILD, **settings))
         return sites[-1]
+    signal.signal(signal.SIGALRM, interrupt)
+    signal.alarm(limit_s)
     try:
         function(site)
-    except Exception:
+    except (Exception, OutOfTime):
         wrong.append(traceback.format_exc())
+    signal.alarm(0)
     for one in sites:
         if wrong:
             wrong.append(one.logs())
@@ -101,8 +113,9 @@ def main():
         __import__("smoke")
     if asked.one:
         scenario = next(c for c in CASES if c.sentence == asked.one)
-        lab.enter(max(LIMIT_S, 3 * scenario.lasts))
-        return 0 if run_one(asked.one, scenario.function, asked.keep) else 1
+        limit_s = max(LIMIT_S, 3 * scenario.lasts)
+        lab.enter(limit_s + REPORT_S)
+        return 0 if run_one(asked.one, scenario.function, asked.keep, limit_s) else 1
     chosen = sorted((c for c in CASES if all(w in c.sentence for w in asked.words)), key=lambda c: -c.lasts)
     if asked.list:
         print("\n".join(c.sentence for c in chosen))
