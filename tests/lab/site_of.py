@@ -203,6 +203,8 @@ class Site:
             text += f"--- console of {machine.name} ---\n{machine.console()}\n"
             if machine.whole and machine.answers():
                 text += machine.try_("journalctl -q --no-pager -n 80 -u essaimd -u essaim-hand -u libvirtd")[1]
+                text += machine.try_("ip -br address; systemctl --failed --no-legend; systemctl list-jobs --no-legend; "
+                                     "journalctl -q --no-pager -n 20 -u systemd-networkd -u systemd-udevd")[1]
             elif machine.answers():
                 text += machine.try_(f"tail -n 40 {LOG}")[1]
             if machine.answers():
