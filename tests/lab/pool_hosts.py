@@ -18,7 +18,8 @@ Gateway=10.9.3.2
 """
 DATASET = "tank/vms"
 ZVOLS = f"/dev/zvol/{DATASET}"
-INSTALL_ZFS = f"""set -e; tar -xmC / --keep-directory-symlink --no-overwrite-dir; depmod; udevadm control --reload
+# With --no-overwrite-dir, tar would close / to other users for a moment, and a booting host would get no address.
+INSTALL_ZFS = f"""set -e; tar -xmC / --keep-directory-symlink; depmod; udevadm control --reload
 echo options zfs zfs_arc_max={96 << 20} >/etc/modprobe.d/zfs.conf; modprobe zfs
 [ -b $disk ] || truncate -s 400M $disk; zpool create -m none tank $disk
 zfs create {DATASET}"""

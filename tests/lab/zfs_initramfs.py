@@ -12,7 +12,7 @@ from zfs_real import GUEST_LVM
 
 NEEDS_WHOLE_IMAGE = True
 # The lab's kernel is not installed as a package. Empty files make update-initramfs work for its version.
-INSTALL_TOOLS = """set -e; tar -xmC / --keep-directory-symlink --no-overwrite-dir; dpkg -i /root/initramfs/*.deb
+INSTALL_TOOLS = """set -e; tar -xmC / --keep-directory-symlink; dpkg -i /root/initramfs/*.deb
 cd /boot; version=$(uname -r); touch vmlinuz-$version initrd.img-$version; echo CONFIG_RD_GZIP=y >config-$version
 cd /etc/initramfs-tools; printf '%s\\n' MODULES=list COMPRESS=gzip COMPRESSLEVEL=1 RESUME=none >conf.d/lab
 printf '%s\\n' virtio_pci virtio_blk dm-mod ext4 >>modules; chmod +x scripts/local-premount/pool"""
