@@ -4,6 +4,8 @@ from typing import Any, Callable, Protocol
 
 from stamps import Contents
 
+MIRROR = "/dev/essaim/nas/"  # the volumes of `nas`, on a site that has it on DRBD
+
 
 @dataclass(frozen=True)
 class Image:

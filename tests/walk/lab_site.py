@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from access import Image, sees_uplinks
+from access import MIRROR, Image, sees_uplinks
 from cluster import expect, wait_for
 from lab_probe import REPLICATED_SNAPSHOT
 from pool_hosts import ZVOLS
@@ -19,7 +19,6 @@ from walk_hosts import COMMON, NAS_FOLDER, NODES, probe_socket
 HERE = Path(__file__).parent
 REPOSITORY = json.loads((HERE / "repository.json").read_text())
 PROBE, VAULT = "/run/walk", f"{COMMON}/vault"
-MIRROR = "/dev/essaim/nas/"
 # A daemon creates these in the background, for UEFI variables and TPM state. The model has no rule for them.
 STATE_VOLUME = MIRROR + r"state-[-0-9a-f]{36}.*"
 LIMIT_S = 600

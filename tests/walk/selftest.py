@@ -4,6 +4,7 @@ import fnmatch
 import re
 import sys
 import unittest
+from dataclasses import replace
 from pathlib import Path
 
 import fixtures_path  # noqa: F401
@@ -12,6 +13,7 @@ import shrinker
 from draws import DRAWS
 from explanation import RULES
 from script import Step
+from survey import Survey
 
 HERE = Path(__file__).resolve().parent
 
@@ -51,6 +53,14 @@ class Scripts(unittest.TestCase):
 
     def test_an_incomplete_line_is_refused(self) -> None:
         self.assertRaises(ValueError, script.parse, "vm stop web")
+
+
+class Surveys(unittest.TestCase):
+    def test_only_the_changes_are_named(self) -> None:
+        old = Survey({}, {}, [], {}, {}, [], {}, set(), {}, set(), networks={"lan": "br0", "dmz": "br1"})
+        new = replace(old, evacuated={"n1"}, networks={"lan": "br0"})
+        self.assertEqual(list(new.changes_since(old)),
+                         ["evacuated was set(), and is {'n1'}", "networks[dmz] was br1, and is None"])
 
 
 class Shrinker(unittest.TestCase):

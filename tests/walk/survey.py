@@ -2,11 +2,11 @@
 import io
 import tarfile
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import Any, Iterator, NamedTuple
 from xml.etree import ElementTree
 
 import stamps
-from access import Image, Site
+from access import MIRROR, Image, Site
 from client import Client
 from model import FIRST, NOBODY, SECOND
 
@@ -63,6 +63,15 @@ class Survey:
 
     def volume_of(self, identity: str) -> str:
         return next((name for (_, name), other in self.volumes.items() if other == identity), "")
+
+    def changes_since(self, old: "Survey") -> Iterator[str]:
+        for name, after in vars(self).items():
+            before = getattr(old, name)
+            if isinstance(after, dict):
+                yield from (f"{name}[{key}] was {before.get(key)}, and is {after.get(key)}"
+                            for key in before | after if before.get(key) != after.get(key))
+            elif before != after:
+                yield f"{name} was {before}, and is {after}"
 
 
 def owner_of(backup: dict[str, Any]) -> str:
@@ -148,9 +157,18 @@ class Surveyor:
         return all(set(view) == real and view == views[0] for view in views) and \
             all(host["libvirt"] == "seen" for listed in lists for host in listed["nodes"])
 
+    def state_volumes_exist(self) -> bool:
+        """A host asks for one only after the command has ended. Half made, it would look like a stray volume."""
+        wanting = [domain for domain in self.domains() if domain.firmware_paths
+                   and any(drive.path.startswith((MIRROR, "/dev/drbd")) for drive in domain.drives.values())]
+        placed = {(vm["uuid"], vm["placed"]) for vm in self.client.get("vms")["vms"] if vm["managed"]}
+        return all(self.site.identity(domain.node, f"{MIRROR}state-{domain.uuid}")
+                   for domain in wanting if (domain.uuid, domain.node) in placed)
+
     def settle(self) -> None:
         """Late reports would make a script's result depend on the speed of the machine."""
         self.client.wait_until(self.reports_are_current, "all nodes list the guests as libvirt has them")
+        self.client.wait_until(self.state_volumes_exist, "each machine on DRBD with UEFI or a TPM has a state volume")
         self.client.wait_until(self.is_idle, "no operation is open")
         self.history_inputs = None
 

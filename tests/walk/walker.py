@@ -90,8 +90,8 @@ class Walker:
                 report.given = list(zip(events, pool.map(self.give, events)))
             return
         plan = (self.drill if event.words[0] == "drill" else self.client).dry_run(event)
-        if self.survey() != self.seen:
-            report.faults.append(Fault(4, "a dry run changed something", plan.text))
+        if (seen := self.survey()) != self.seen:
+            report.faults.append(Fault(4, "a dry run changed something", "; ".join(seen.changes_since(self.seen))))
         outcome = self.give(event)
         if "may still do so" in outcome.text:  # A cancel cannot take back the request to shut down.
             outcome = self.client.essaim(event.node, "vm", "shutdown", event.arguments[0])
