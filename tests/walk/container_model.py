@@ -24,6 +24,7 @@ class Container:
     node: str
     attached: dict[str, str] = field(default_factory=dict)  # for each value, the mark that its folder had
     live: dict[str, str] | None = None  # what it was started with; None if it is off
+    storage: str = "vms"
 
 
 @dataclass
@@ -76,10 +77,11 @@ def stop(model: Containers, command: Command, name: str) -> Verdict:
 
 def migrate(model: Containers, command: Command, name: str) -> Verdict:
     guest = model.guests[name]
-    if set(map(source_of, guest.attached)) - {SHARED}:
+    origin, _, destination = command.value("storage", f"{guest.storage}={guest.storage}").partition("=")
+    if set(map(source_of, guest.attached)) - {SHARED} or origin != guest.storage:
         return False
     plain = guest.live in (None, guest.attached) and model.boot(deepcopy(guest))
-    guest.node = command.value("to")
+    guest.node, guest.storage = command.value("to"), destination
     if guest.live is not None and not model.boot(guest):
         return False
     return (plain and model.boot(deepcopy(guest))) or None
@@ -87,7 +89,7 @@ def migrate(model: Containers, command: Command, name: str) -> Verdict:
 
 def clone(model: Containers, command: Command, name: str) -> Verdict:
     source = model.guests[name]
-    model.guests[command.arguments[1]] = copy = Container(source.node)
+    model.guests[command.arguments[1]] = copy = Container(source.node, storage=source.storage)
     return source.live is None and model.carry(command, source, copy, {})
 
 
@@ -99,16 +101,16 @@ def back_up(model: Containers, command: Command, name: str) -> Verdict:
 
 def restore(model: Containers, command: Command, name: str) -> Verdict:
     saved, new_name = model.backups[name], command.value("as", name)
-    present = model.guests.get(new_name, Container(command.value("node")))
+    present = model.guests.get(new_name, Container(command.value("node"), storage=saved.storage))
     granted = saved.attached if (new_name, present.node) == (name, saved.node) else {}
-    model.guests[new_name] = copy = Container(present.node)
+    model.guests[new_name] = copy = Container(present.node, storage=present.storage)
     return present.live is None and model.carry(command, saved, copy, granted | present.attached)
 
 
 def revert(model: Containers, command: Command, name: str) -> Verdict:
     present = model.guests.get(name)
     _, old = model.states[command.refers_to().pop()]
-    model.guests[name] = Container(old.node, dict(old.attached))
+    model.guests[name] = Container(old.node, dict(old.attached), storage=old.storage)
     return not present or present.live is None
 
 

@@ -47,7 +47,11 @@ class ContainerWalker:
             self.host(node).run("umount", "-l", self.resolve(folder))
 
     def guest_faults(self, name: str, guest: Container) -> Iterator[Fault]:
-        hardware = wait_for(lambda: self.client.get(f"vms/{name}")["vms"][0].get("hardware"), "its host answers")
+        shown = wait_for(lambda: [vm for vm in self.client.get(f"vms/{name}")["vms"] if vm.get("hardware")],
+                         "its host answers")[0]
+        hardware, storage = shown["hardware"], shown["disks"][0]["storage"].partition("/")[0]
+        if storage != guest.storage:
+            yield Fault(1, "a container is on another storage", f"{name}: {storage}, not {guest.storage}")
         found = {item["value"] for item in hardware["host_devices"]}
         if found != set(map(self.resolve, guest.attached)):
             yield Fault(1, "a container has other attachments", f"{name}: {found}, not {list(guest.attached)}")
