@@ -164,10 +164,27 @@ static void forget_reset(const struct disk_end *state)
 		file_delete(note);
 }
 
+/* All are checked first, so that a refusal renames nothing. */
+static void require_own_pool_volumes(const struct disk_list *list)
+{
+	char kept[DISK_KEPT_PATH_SIZE];
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct disk_end *from = &list->disks[i].from;
+		if (from->kind == DISK_POOLED && disk_kept_path(list, i, kept) &&
+		    from->tag[0] != '\0' && !driver_of(from)->exists(kept) &&
+		    driver_of(from)->lacks_tag(from->path, from->tag))
+			fail_with(CAUSE_EXIT(CAUSE_EXISTS),
+			          NOT_RECORDED
+			          ": if it is not this guest's disk, use essaim vm detach",
+			          from->path, from->tag);
+	}
+}
+
 /* A deleted machine has no state if it never ran, and may have lost a disk. */
 void sources_keep(const struct disk_list *list)
 {
 	char kept[DISK_KEPT_PATH_SIZE];
+	require_own_pool_volumes(list);
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct disk_end *from = &list->disks[i].from;
 		if (!disk_kept_path(list, i, kept))

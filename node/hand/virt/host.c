@@ -109,6 +109,23 @@ static int has_image(const char *source, bool starting)
 	return error == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
 }
 
+int virt_check_image_tag(const char *source)
+{
+	char tag[VOLUME_TAG_MAX + 1] = "";
+	json_t *info = NULL;
+	int error = ceph_image_info(source, &info);
+	if (error == 0)
+		error = ceph_image_tag(source, info, tag, sizeof tag);
+	json_decref(info);
+	if (error == 0 && tag[0] == '\0')
+		return virt_fail(CAUSE_EXIT(CAUSE_EXISTS),
+		                 "%s lacks essaim's tag, so it may belong to another user of the "
+		                 "pool\trbd info %s",
+		                 source, SHELL_WORD(CEPH_SPEC(source)));
+	return error == 0 || error == ENOENT ? VIRT_DONE
+	                                     : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
+}
+
 /* Ceph would let both write. A host that was fenced is no longer a client by the end of the wait.
  */
 static int image_is_unused(const char *source)
@@ -138,7 +155,10 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 {
 	struct stat file;
 	if (source_is_ceph(disk->source)) {
-		int code = has_image(disk->source, starting);
+		bool written = (disk->flags & (NEED_REMOVABLE | NEED_READONLY)) == 0;
+		int code = written ? virt_check_image_tag(disk->source) : VIRT_DONE;
+		if (code == VIRT_DONE)
+			code = has_image(disk->source, starting);
 		return code == VIRT_DONE && starting && is_exclusive(disk)
 		           ? image_is_unused(disk->source)
 		           : code;

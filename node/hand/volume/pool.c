@@ -77,8 +77,13 @@ static bool require_deletable(const char *source)
 	return found;
 }
 
+/* A repair or an undo does not know which operation's tag the volume has. */
 static void rename_volume(const char *source, const char *new_source)
 {
+	if (pool_require(source, "").tag[0] == '\0')
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS),
+		          "'%s' lacks essaim's tag, so it may belong to another user of the pool",
+		          source);
 	pool_kind_of(source)->require_unused(source);
 	pool_kind_of(source)->rename(source, new_source);
 	pool_kind_of(source)->await(new_source);

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "node/hand/network/vlan_build.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
@@ -163,7 +164,7 @@ static int check_source(virConnectPtr libvirt, const json_t *device)
 	if (code == VIRT_DONE && user.use == DISK_USED)
 		return virt_fail(VIRT_REFUSED, "'%s' already has the disk %s\tessaim vm show %s",
 		                 user.name, path, SHELL_WORD(user.name));
-	return code;
+	return code == VIRT_DONE && source_is_ceph(path) ? virt_check_image_tag(path) : code;
 }
 
 static int try_add(struct machine *m, const json_t *device)

@@ -14,11 +14,23 @@ def digests(s: CephSite) -> dict[str, str]:
     return {image: sha256(s.ceph.read(image)).hexdigest() for image in s.ceph.images()}
 
 
+def repair_leaves_another_image(s: CephSite) -> None:
+    s.ceph.run("rbd", "rename", f"{POOL}/web", f"{POOL}/aside")
+    s.ceph.run("rbd", "create", "--size", "8M", f"{POOL}/web")
+    before = s.ceph.images()
+    s.fails("vm", "revert", "web", "--repair", "--confirm", "web", says="lacks essaim's tag")
+    expect(s.ceph.images() == before, f"no image was renamed: {s.ceph.images()}")
+    s.ceph.run("rbd", "rm", f"{POOL}/web")
+    s.ceph.run("rbd", "rename", f"{POOL}/aside", f"{POOL}/web")
+
+
 def interrupt_and_repair(s: CephSite, state: str) -> None:
     before = digests(s)
     abandon_after(s, "web", "recover", f"vm revert --to {state}")
     expect(digests(s)["web"] != before["web"], "the guest's image has the other state's data")
     s.fails("vm", "start", "web", says="--repair")
+    if state == "good":
+        repair_leaves_another_image(s)
     repair(s)
     after = digests(s)
     expect(after == before, f"the pool has the same images and data as before: {before}, {after}")

@@ -66,6 +66,30 @@ def volumes(clusters: list[Any]) -> None:
     expect(s.ceph.images() == ["ours"] and s.ceph.read("ours") == IMAGE, "the stranger's image is unchanged")
 
 
+@case("ceph: another user's image with the name of a volume is not started, attached or renamed", lasts=50)
+def namesakes(clusters: list[Any]) -> None:
+    s = CephSite(clusters)
+    create(s, "web")
+    create(s, "other", "local")
+    s.do("vm", "snapshot", "web", "good")
+    s.do("volume", "create", "pool/data", "4M")
+    for image in ("web", "data"):
+        s.ceph.run("rbd", "rename", f"{POOL}/{image}", f"{POOL}/{image}-aside")
+        s.ceph.write(image, bootable())
+    before = s.ceph.images()
+    for words in ("vm start web", "vm start web --dry-run", "vm start web --on n2", "vm migrate web --to n2",
+                  "vm attach other --volume pool/data"):
+        s.fails(*words.split(), says="lacks essaim's tag")
+    s.fails("vm", "revert", "web", "--to", "good", "--confirm", "web", says="is not the recorded volume")
+    expect(s.ceph.images() == before and s.ceph.read("web") == s.ceph.read("data") == bootable(),
+           f"both images are unchanged: {s.ceph.images()}")
+
+    tag = next(row["tag"] for row in s.c.essaim(1, "volume", "list")["recorded"] if row["name"] == "web")
+    s.ceph.run("rbd", "image-meta", "set", f"{POOL}/web", "essaim.tag", tag)
+    s.do("vm", "start", "web")
+    s.counts_in("web")
+
+
 @case("ceph: another client of an image blocks a start and a removal, and a dead one is waited for", lasts=100)
 def other_clients(clusters: list[Any]) -> None:
     s = CephSite(clusters)
