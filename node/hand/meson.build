@@ -8,7 +8,8 @@ essaim_hand = executable('essaim-hand', 'group_signal.c', 'watchdog_device.c',
   c_args: strict, dependencies: hand,
   install: true, install_dir: libexec)
 # Its helpers: programs of their own, one process a job.
-hand_common = declare_dependency(link_with: static_library('essaim-hand-common', 'common/child.c', 'common/zvol_link.c',
+hand_common = declare_dependency(link_with: static_library('essaim-hand-common', 'common/child.c', 'common/image_file.c',
+  'common/zvol_link.c',
   'ceph/access.c', 'ceph/client.c', '../runner/stream_request.c', c_args: strict, dependencies: [actions, proto, jansson]))
 files_sources = files(
   'files/contents.c',

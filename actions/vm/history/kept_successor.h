@@ -30,7 +30,7 @@ bool kept_successors_are_checked(const struct engine_view *view, const struct ar
 /* Adds the successors that must carry a tag on the list's source host, as its sources. */
 void kept_add_tagged_successors(const struct engine_view *view, const struct disk_list *kept,
                                 const struct kept_successor *successor, struct disk_list *list);
-/* Has a kept disk a successor that lacks its tag, or a detached one that no host shows? */
+/* Has a kept disk a successor that is damaged, lacks its tag, or is detached and not found? */
 bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
                            const struct kept_successor *successor, struct step_why *why);
 

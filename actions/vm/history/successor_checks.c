@@ -1,12 +1,15 @@
 /*
- * successor_checks.c: checks the successors of kept disks that their guest no longer has, or
- * that were replaced outside essaim.
+ * successor_checks.c: checks the successors of kept disks that their guest no longer has, that
+ * were replaced outside essaim, or whose disks have failed.
  */
 #include <errno.h>
 #include <string.h>
 
+#include "actions/drbd/drbd_access.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
+#include "actions/storage/lvm.h"
+#include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/vm/history/kept_successor.h"
@@ -14,6 +17,8 @@
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
+
+#define REPORTED_WITHIN_S 30 /* Until then, the reports may predate a new DRBD volume. */
 
 /* Where a record says that a disk went. */
 struct trace {
@@ -40,8 +45,8 @@ static bool leads_to(const struct trace *trace, uint64_t id, const char *path)
 	                                 : strcmp(path, trace->end.path) == 0);
 }
 
-static bool is_among(const struct engine_view *view, const struct trace *trace, node_id node,
-                     const struct vm_needs *needs)
+static bool find_among(const struct engine_view *view, const struct trace *trace, node_id node,
+                       const struct vm_needs *needs, char out[DISK_PATH_SIZE])
 {
 	struct vm_need need;
 	for (uint32_t cursor = 0; vm_needs_next(needs, &cursor, &need);) {
@@ -49,24 +54,26 @@ static bool is_among(const struct engine_view *view, const struct trace *trace, 
 		if (!vm_need_at_next_start(&need))
 			continue;
 		disks_describe_source(view, node, need.source, &disk);
+		memcpy(out, disk.from.path, DISK_PATH_SIZE);
 		if (leads_to(trace, disk.id, disk.from.path))
 			return true;
 	}
 	return false;
 }
 
-/* Whether the operation's first step is going to look at that disk. */
-static bool is_observed(const struct engine_view *view, const struct kept_successor *successor,
-                        const struct trace *trace)
+/* The path of that disk, if the operation's first step is going to look at it. */
+static bool find_observed(const struct engine_view *view, const struct kept_successor *successor,
+                          const struct trace *trace, char out[DISK_PATH_SIZE])
 {
 	static struct vm_kept guest; /* Both are too large for the stack. */
 	static struct vm_seen described;
 	if (vm_find_by_uuid(view, &successor->uuid, &guest)) {
 		vm_described_as_recorded(view, &guest.row, &described);
-		return is_among(view, trace, successor->node, &described.needs);
+		return find_among(view, trace, successor->node, &described.needs, out);
 	}
 	for (uint32_t i = 0; i < successor->disks.count; i++) {
 		const struct disk_copy *disk = &successor->disks.disks[i];
+		memcpy(out, disk->from.path, DISK_PATH_SIZE);
 		if (leads_to(trace, disk->id, disk->from.path))
 			return true;
 	}
@@ -87,6 +94,17 @@ static void follow_later_records(const struct engine_view *view, const struct di
 			}
 		}
 	}
+}
+
+/* If the disk is not where the record says, `trace` follows it through later records. */
+static bool trace_to_observed(const struct engine_view *view, const struct disk_list *kept,
+                              const struct kept_successor *successor, struct trace *trace,
+                              char out[DISK_PATH_SIZE])
+{
+	if (find_observed(view, successor, trace, out))
+		return true;
+	follow_later_records(view, kept, trace);
+	return find_observed(view, successor, trace, out);
 }
 
 /* An outstanding answer counts as yes, because the plan is then made again. */
@@ -129,10 +147,7 @@ static bool is_found(const struct plan_context *context, const struct disk_list 
 {
 	struct trace trace = trace_of(kept, index);
 	struct candidate c = {0};
-	if (is_observed(context->view, successor, &trace))
-		return true;
-	follow_later_records(context->view, kept, &trace);
-	if (is_observed(context->view, successor, &trace))
+	if (trace_to_observed(context->view, kept, successor, &trace, c.path))
 		return true;
 	if (trace.end.volume[0] == '\0')
 		return host_has(context, trace.node, trace.end.path);
@@ -166,6 +181,78 @@ static enum copy_presence check_tag(const struct plan_context *context,
 	while (found == COPY_PRESENT && next_successor(context->view, kept, index, successor, &c))
 		found = volume_check_tag(context, c.host, c.path);
 	return found;
+}
+
+static bool has_current_copy(const struct engine_view *view, const struct drbd_row *resource)
+{
+	for (int side = 0; side < 2; side++) {
+		struct engine_member host;
+		if (!drbd_member(view, resource, side, &host) || host.state == UNREACHABLE)
+			continue;
+		const struct drbd_use use = {DRBD_TO_BACK_UP, .node = host.id};
+		if (drbd_access_of(view, resource, &use).permission != DRBD_ALLOWED)
+			continue;
+		const struct drbd_resource *seen = drbd_reported(view, host.id, resource->name);
+		struct drbd_local local = drbd_local_of(seen);
+		if (seen != NULL && !seen->disk_hangs && drbd_read_obstacle(&local) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* A block device keeps its path and its tag when the disks beneath it fail. */
+static bool is_damaged(const struct engine_view *view, const struct candidate *c,
+                       struct step_why *out_reason)
+{
+	struct drbd_row resource;
+	struct lvm_name name;
+	if (drbd_of_path(view, c->path, &resource, NULL)) {
+		verdict_why(out_reason, STEP_FAILED,
+		            "no host reports a current copy of its successor: essaim drbd show %s",
+		            resource.name);
+		return !has_current_copy(view, &resource);
+	}
+	const struct lvm_volume *volume =
+	    lvm_name_from_path(c->path, &name)
+		? logical_volume_reported(view, c->host, name.group, name.volume)
+		: NULL;
+	verdict_why(out_reason, STEP_FAILED, "LVM reports a fault of its successor %s", c->path);
+	return volume != NULL && volume->sick;
+}
+
+/* Earlier DRBD volumes of a disk have its ID too, so they count only if it is detached. */
+static bool has_damaged_successor(const struct engine_view *view, const struct disk_list *kept,
+                                  uint32_t index, const struct kept_successor *successor,
+                                  struct step_why *out_reason)
+{
+	struct trace trace = trace_of(kept, index);
+	struct candidate c = {.host = successor->node};
+	if (trace_to_observed(view, kept, successor, &trace, c.path))
+		return is_damaged(view, &c, out_reason);
+	while (next_successor(view, kept, index, successor, &c)) {
+		if (is_damaged(view, &c, out_reason))
+			return true;
+	}
+	return false;
+}
+
+/* Damage that may be only a late report makes the plan wait instead. */
+static bool refuse_damaged(const struct plan_context *context, const struct disk_list *kept,
+                           uint32_t index, const struct kept_successor *successor, const char *path,
+                           struct step_why *why)
+{
+	struct step_why reason;
+	if (!has_damaged_successor(context->view, kept, index, successor, &reason))
+		return false;
+	if (context->now_wall / SECOND <= (int64_t)kept->kept_at_seconds + REPORTED_WITHIN_S) {
+		if (!context->preflight->waits) /* A retry would drop the outstanding answers. */
+			preflight_retry(context, reason.text);
+		return false;
+	}
+	verdict_why(why, STEP_FAILED,
+	            "%s may be the only copy, and only --assume-unused deletes it, because %s",
+	            path, reason.text);
+	return true;
 }
 
 static void add_if_tagged(const struct engine_view *view, const struct candidate *c,
@@ -215,6 +302,8 @@ bool kept_misses_successor(const struct plan_context *context, const struct disk
 	for (uint32_t i = 0; i < kept->count; i++) {
 		if (!kept_present_path(context->view, kept, i, path))
 			continue;
+		if (refuse_damaged(context, kept, i, successor, path, why))
+			return true;
 		bool lost = of_guest && !kept->reverts && !is_found(context, kept, i, successor);
 		enum copy_presence found =
 		    lost ? COPY_ABSENT : check_tag(context, kept, i, successor);

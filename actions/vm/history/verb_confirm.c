@@ -21,6 +21,7 @@
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define RECORDS_MAX 12 /* of one operation */
 #define UNCHECKED "the old disks stay, because the new ones cannot be checked: "
@@ -252,25 +253,41 @@ static int check_unused(const struct plan_context *context, const char *title,
 	return status == -EBUSY ? -ETXTBSY : status; /* released with the error code `failed` */
 }
 
+static bool dry_run_misses_file(const struct plan_context *context, const char *path,
+                                struct step_why *reason)
+{
+	const char *const identify[] = {"identify", path};
+	const char *const has_a_byte[] = {"missing-file", path, "1:"};
+	struct bytes answer;
+	struct host_question question = {successor.node, identify, 2};
+	if (vm_ask_in_dry_run(context, question, &answer, reason) != 0)
+		return false;
+	if (answer.size == 0) {
+		verdict_why(reason, STEP_FAILED, "%s is missing", path);
+		return true;
+	}
+	question = (struct host_question){successor.node, has_a_byte, 3};
+	if (vm_ask_in_dry_run(context, question, &answer, reason) != 0 || answer.size == 0 ||
+	    bytes_are(answer, "no"))
+		return false;
+	verdict_why(reason, STEP_FAILED, "%s cannot be read: it is empty", path);
+	return true;
+}
+
 /* A logical volume that is not active has no path, so only the real run checks those. */
 static bool dry_run_misses_successor(const struct plan_context *context, struct step_why *reason)
 {
 	char uuid[VM_UUID_TEXT];
-	const char *words[] = {"observe", uuid};
+	const char *const words[] = {"observe", uuid};
 	const struct host_question question = {successor.node, words, 2};
 	struct bytes answer;
 	vm_uuid_text(&successor.uuid, uuid);
 	if (successor.machine[0] != '\0')
 		return vm_ask_in_dry_run(context, question, &answer, reason) == -EIO;
-	words[0] = "identify";
 	for (uint32_t i = 0; i < successor.disks.count; i++) {
-		words[1] = successor.disks.disks[i].from.path;
-		if (successor.disks.disks[i].from.kind == DISK_FILE &&
-		    vm_ask_in_dry_run(context, question, &answer, reason) == 0 &&
-		    answer.size == 0) {
-			verdict_why(reason, STEP_FAILED, "%s is missing", words[1]);
+		const struct disk_end *disk = &successor.disks.disks[i].from;
+		if (disk->kind == DISK_FILE && dry_run_misses_file(context, disk->path, reason))
 			return true;
-		}
 	}
 	return false;
 }

@@ -11,6 +11,7 @@
 #include "actions/storage/storage_reported.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/snapshot.h"
+#include "node/hand/common/image_file.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "node/hand/copy/secondary.h"
@@ -135,11 +136,17 @@ static bool exists(const struct disk_end *end)
 	return driver_of(end)->exists(end->path);
 }
 
+/* A revert must get past a guest's broken file, so only the file of a moved volume is read. */
 void sources_observe(const struct disk_list *list)
 {
+	struct vm_uuid guest;
+	bool of_volume = !vm_uuid_parse(list->owner, &guest) && list->owner[0] != '\0';
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (!exists(&disk->from))
 			fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", disk->from.path);
+		const char *fault = of_volume ? image_file_fault(disk->from.path) : NULL;
+		if (fault != NULL)
+			fail("%s cannot be read: %s", disk->from.path, fault);
 	}
 }
 

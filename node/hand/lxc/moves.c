@@ -21,7 +21,7 @@ int word_describe(struct task *t)
 
 int word_observe(struct task *t)
 {
-	return virt_disk_exists(t->container.definition.disk);
+	return virt_disk_has_data(t->container.definition.disk);
 }
 
 int word_check(struct task *t)

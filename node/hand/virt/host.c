@@ -15,6 +15,7 @@
 
 #include "actions/storage/disk_list.h"
 #include "node/hand/ceph/client.h"
+#include "node/hand/common/image_file.h"
 #include "node/hand/common/zvol_link.h"
 #include "node/net/host_links.h"
 #include "proto/text/shell.h"
@@ -148,6 +149,13 @@ int virt_disk_exists(const char *source)
 	return access(source, F_OK) == 0 || virt_volume_is_inactive(source)
 	           ? VIRT_DONE
 	           : virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", source);
+}
+
+int virt_disk_has_data(const char *source)
+{
+	const char *fault = image_file_fault(source);
+	return fault == NULL ? virt_disk_exists(source)
+	                     : virt_fail(VIRT_REFUSED, "%s cannot be read: %s", source, fault);
 }
 
 /* O_EXCL fails for a device that is mounted or lies below another one. */

@@ -27,6 +27,8 @@ int64_t monotonic_ms(void);
 int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
 /* It may be an inactive logical volume, or an image of Ceph. */
 int virt_disk_exists(const char *source);
+/* The same, but a file must also be readable and not empty. */
+int virt_disk_has_data(const char *source);
 /* Refuses a Ceph image that essaim has neither made nor adopted. A missing one passes. */
 int virt_check_image_tag(const char *source);
 /* Unless `starting`, a logical volume may be inactive and a DRBD device Secondary. */

@@ -145,8 +145,9 @@ int virt_has_disks(virConnectPtr libvirt, const char *xml)
 		return virt_fail(VIRT_REFUSED, "a file system does not answer");
 	int code = VIRT_DONE;
 	for (uint32_t cursor = 0; code == VIRT_DONE && vm_needs_next(&needs, &cursor, &need);) {
+		bool may_be_empty = (need.flags & (NEED_READONLY | NEED_OPTIONAL)) || strcmp(need.label, "memory") == 0;
 		if (need.kind == NEED_DISK && !(need.flags & NEED_REMOVABLE))
-			code = virt_disk_exists(need.source);
+			code = may_be_empty ? virt_disk_exists(need.source) : virt_disk_has_data(need.source);
 	}
 	return code;
 }

@@ -104,7 +104,9 @@ static bool confirms_move_to(const char *path)
 	if (is("assumed"))
 		give(ASSUME_UNUSED_KEY, "yes");
 	bool accepted = is_accepted("volume", "confirm");
-	assert_true(accepted || says(is("no-answer") ? "does not answer" : "essaim's tag"));
+	assert_true(accepted || says(is("no-answer") ? "does not answer"
+	                             : is("sick")    ? "LVM reports a fault"
+	                                             : "essaim's tag"));
 	return accepted;
 }
 
@@ -117,6 +119,92 @@ static void a_logical_volume_without_a_tag_is_no_successor(void **state)
 			equip(web, DISK("/dev/vg/data"));
 		assert_only_in("tagged earlier-tag no-group assumed",
 		               confirms_move_to("/dev/vg/data"));
+	}
+}
+
+static void a_logical_volume_with_a_fault_is_no_successor(void **state)
+{
+	FOR_VARIANTS("tagged sick")
+	{
+		begin_group(false);
+		equip(web, DISK("/dev/vg/data"));
+		assert_only_in("tagged", confirms_move_to("/dev/vg/data"));
+
+		begin(DISK("/dev/vg/data")); /* The group is no storage. */
+		report_group(A, 'a', true);
+		add_local_storage();
+		keep_state("essaim-7-0", web, "/srv/old", "/dev/vg/data");
+		give("volume", "7");
+		assert_only_in("tagged", is_accepted("volume", "confirm"));
+	}
+}
+
+static void report_copies(struct drbd_row *resource)
+{
+	struct drbd_resource a = side_of("Secondary", "UpToDate", "UpToDate"), b = a;
+	if (is("running through-peer"))
+		a = side_of("Primary", is("running") ? "UpToDate" : "Diskless", "UpToDate");
+	if (is("both-failed just-kept assumed of-volume detached"))
+		a = b = side_of("Secondary", "Diskless", "Diskless");
+	if (is("primary-failed")) {
+		a = side_of("Primary", "Diskless", "Inconsistent");
+		b = side_of("Secondary", "Inconsistent", "Diskless");
+	}
+	if (is("peer-only peer-outdated peer-silent")) {
+		a = side_of("Secondary", "Diskless", NULL);
+		b = side_of("Secondary", "UpToDate", NULL);
+	}
+	a.disk_hangs = b.disk_hangs = is("hangs");
+	resource->copies[1].outdated = is("peer-outdated");
+	store_resource(resource);
+	if (is("unreported"))
+		return;
+	report_resource(A, a);
+	report_resource(B, b);
+	if (is("peer-silent"))
+		silence(B, false);
+}
+
+/* A restore has replaced this volume of the same disk, and no host reports it. */
+static void add_lost_predecessor(struct drbd_row resource)
+{
+	struct volume_row volume = add_volume("mirror", "before", 0, "essaim-3-0");
+	volume.disk_id = disk_id_from("essaim-7-0");
+	committed(volume_change(&changes, &volume, false, REGISTRY_ANY));
+	say(resource.name, sizeof resource.name, "r1");
+	say(resource.volume, sizeof resource.volume, "before");
+	resource.minor++;
+	store_resource(&resource);
+}
+
+static void a_drbd_volume_needs_a_current_copy_to_be_a_successor(void **state)
+{
+	FOR_VARIANTS(
+	    "idle running through-peer peer-only assumed both-failed primary-failed "
+	    "peer-outdated peer-silent hangs unreported of-volume just-kept predecessor detached")
+	{
+		begin("");
+		add_local_storage();
+		struct drbd_row resource = mirror(web, DRBD_PER_DISK);
+		add_volume("mirror", "disk", 0, "essaim-7-0");
+		report_copies(&resource);
+		if (is("predecessor"))
+			add_lost_predecessor(resource);
+		if (is("detached"))
+			equip(web, "");
+		keep_state("essaim-7-0", web, "/srv/old", "/dev/essaim/mirror/disk");
+		list.disks[0].id = disk_id_from("essaim-7-0");
+		list.kept_at_seconds = is("just-kept") ? (uint64_t)(w.now.wall / SECOND) : 0;
+		if (is("of-volume"))
+			say(list.owner, sizeof list.owner, "mirror/disk");
+		update_record();
+		give("volume", "7");
+		if (is("assumed"))
+			give(ASSUME_UNUSED_KEY, "yes");
+		bool accepted = is_accepted("volume", "confirm");
+		assert_only_in("idle running through-peer peer-only assumed predecessor", accepted);
+		assert_true(accepted || says("no host reports a current copy"));
+		assert_only_in("just-kept", preflight.retries);
 	}
 }
 
@@ -466,6 +554,8 @@ int main(void)
 	    cmocka_unit_test(a_detached_volume_must_exist_before_its_old_disk_goes),
 	    cmocka_unit_test(a_new_volume_does_not_stand_in_for_a_lost_one_of_its_name),
 	    cmocka_unit_test(a_logical_volume_without_a_tag_is_no_successor),
+	    cmocka_unit_test(a_logical_volume_with_a_fault_is_no_successor),
+	    cmocka_unit_test(a_drbd_volume_needs_a_current_copy_to_be_a_successor),
 	    cmocka_unit_test(the_host_reads_the_tag_before_anything_is_deleted),
 	    cmocka_unit_test(a_pool_must_confirm_the_tag_of_a_successor),
 	    cmocka_unit_test(a_plain_file_is_followed_through_later_moves),

@@ -33,6 +33,11 @@ def missing_disks(clusters: list[Any]) -> None:
     refused(s, "volume", "forget", "vms/data", "--missing", says="it is not missing")
 
     for path in Path(s.h.shared).glob("[!.]*.raw"):
+        path.write_bytes(b"")
+    for words in confirmations:
+        refused(s, *words, says="cannot be read: it is empty")
+
+    for path in Path(s.h.shared).glob("[!.]*.raw"):
         path.unlink()
     for words in confirmations:
         refused(s, *words, says="may be the only copy")
