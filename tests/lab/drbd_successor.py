@@ -4,7 +4,7 @@ from typing import Any, Callable
 from case import case
 from drbd_fencing import Pair
 from drbd_healing import await_equal_copies, break_disk, repair_disk, start_guest, stop_guest
-from site_of import expect, wait_for
+from site_of import LOG, expect, wait_for
 
 REFUSAL = "no host reports a current copy"
 
@@ -20,8 +20,8 @@ def is_refused(pair: Pair) -> bool:
     return REFUSAL in str(pair.essaim("volume confirm mirror/web --dry-run", check=False))
 
 
-def expiry_was_refused(pair: Pair) -> bool:
-    return REFUSAL in pair.sh("a", "essaim audit")
+def logged_refusals(pair: Pair) -> int:
+    return sum(pair.sh(host, f"cat {LOG}").count(REFUSAL) for host in "abc")
 
 
 @case("drbd successor: a kept source stays while no copy of its DRBD volume has the data", lasts=150)
@@ -40,8 +40,9 @@ def both_disks_fail(new_site: Callable[..., Any]) -> None:
     pair.await_state("b", disk="Diskless")
     wait_for(lambda: is_refused(pair), "the loss of the last copy is reported", step=1)
     pair.site.refused("a", "volume confirm mirror/web", REFUSAL)
+    before = logged_refusals(pair)
     pair.essaim("cluster set keep-sources 1s")
-    wait_for(lambda: expiry_was_refused(pair), "the expiry is refused", step=2)
+    wait_for(lambda: logged_refusals(pair) > before, "the expiry is refused", step=2)
     expect(pair.sh("a", "head -n 1 /dev/vg0/web.kept-*") == "original", "the source still has its data")
 
     pair.essaim("cluster set keep-sources 7d")
