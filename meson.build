@@ -48,7 +48,8 @@ zstd = dependency('libzstd')
 nettle = dependency('nettle') # what libarchive itself is linked to
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
-wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: get_option('web'))
+# Meson would remember a failed check of the header even after the library has been installed.
+wslay = cc.find_library('wslay', required: get_option('web'))
 openssl = dependency('openssl', version: '>=3', required: wslay.found())
 threads = dependency('threads')
 cmocka = dependency('cmocka', required: get_option('tests'))
