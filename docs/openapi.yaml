@@ -1485,7 +1485,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: volumeCreate
-      summary: "create a volume in a folder, on LVM or on DRBD"
+      summary: "create a volume on a storage"
       x-command: volume create
       x-role: admin
       parameters:
@@ -1899,7 +1899,7 @@ paths:
                 "kvm": {"type": "string", "enum": ["yes", "no"], "description": "use hardware virtualization; without it, the CPU is emulated"}
                 "cpu_model": {"type": "string", "description": "host-model, host-passthrough, a level such as x86-64-v2-AES, or a name of 'virsh cpu-models'"}
                 "localtime": {"type": "string", "enum": ["yes", "no"], "description": "keep the guest's clock in local time, as Windows expects"}
-                "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
+                "description": {"type": "string", "description": "your notes, at most 2000 bytes (500 for a container); an empty value removes them"}
                 "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
@@ -1978,7 +1978,7 @@ paths:
                 "kvm": {"type": "string", "enum": ["yes", "no"], "description": "use hardware virtualization; without it, the CPU is emulated"}
                 "cpu_model": {"type": "string", "description": "host-model, host-passthrough, a level such as x86-64-v2-AES, or a name of 'virsh cpu-models'"}
                 "localtime": {"type": "string", "enum": ["yes", "no"], "description": "keep the guest's clock in local time, as Windows expects"}
-                "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
+                "description": {"type": "string", "description": "your notes, at most 2000 bytes (500 for a container); an empty value removes them"}
                 "autostart": {"type": "string", "enum": ["yes", "no"], "description": "start the machine when its node boots"}
                 "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
                 "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
@@ -2619,7 +2619,7 @@ paths:
                 "sparse": {"type": "boolean", "description": "in a folder storage: reserve no space, and return what the guest frees"}
                 "memory": {"type": "string", "default": "1G", "description": "the memory size, such as 2G or 512M"}
                 "cpus": {"type": "integer", "default": 1, "description": "the number of CPUs"}
-                "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
+                "description": {"type": "string", "description": "your notes, at most 2000 bytes (500 for a container); an empty value removes them"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; at most 4"}
                 "vlan": {"type": "integer", "description": "with one --bridge: the card's VLAN"}
                 "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this network of the cluster; can be repeated"}

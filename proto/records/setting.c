@@ -36,7 +36,7 @@ static const struct row rows[SETTINGS] = {
 		"how long a voter may be unreachable before another member replaces it"},
 		NULL, SECOND, 7 * 24 * HOUR},
 	[SETTING_PROFILE] = {{"profile", "", "default or lan",
-		"lease timing: default tolerates pauses of 1.5 s, lan fails over in well under 1 s"},
+		"lease timing: default tolerates pauses of 1.25 s, lan fails over in well under 1 s"},
 		profile_words, 0, 0},
 	[SETTING_CLOCK_INFO] = {{"clock-info", "250ms", "a duration from 1ms to 1h",
 		"clock offset above which the doctor reports a note"}, NULL, MILLISECOND, HOUR},

@@ -39,6 +39,6 @@ VM_OPTION("cpu_model", "cpu-model", "MODEL", OPTION_TEXT, NULL, "plain", MACHINE
 VM_OPTION("localtime", "localtime", "yes|no", OPTION_CHOICE, NULL, "plain", MACHINES, 0, 6, "clock",
 	  set_localtime, get_localtime, show_clock_base, "keep the guest's clock in local time, as Windows expects")
 VM_OPTION("description", "description", "TEXT", OPTION_TEXT, NULL, "plain", ALL, VM_OPTION_LIVE, 6, "description",
-	  set_description, get_description, show_notes, "your notes, at most 2000 bytes; an empty value removes them")
+	  set_description, get_description, show_notes, "your notes, at most 2000 bytes (500 for a container); an empty value removes them")
 
 #undef VM_OPTION

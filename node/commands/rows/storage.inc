@@ -151,7 +151,7 @@
 			    {"inactive", NULL, "inactive", OPTION_FLAG, NULL, "LVM: do not activate or wipe it; old data in its extents stays readable"},
 			    {"sparse", NULL, "sparse", OPTION_FLAG, NULL, "files: allocate space only when it is written"},
 			    DETACH, DRY_RUN},
-		.summary = "create a volume in a folder, on LVM or on DRBD",
+		.summary = "create a volume on a storage",
 		.help = "SIZE is written as 20G, 512M or 1048576B. Units are powers of 1024, and the\n"
 			"size must be a multiple of 512 bytes. On a storage that is not shared, the\n"
 			"volume is created on --node. The default is this node, if it has the storage.",

@@ -23,9 +23,10 @@
 			"and TPM state, but not the memory. It stays until you remove it. It is on the\n"
 			"same storage as the guest, so it is no backup.\n"
 			"\n"
-			"It is instant on thin LVM, in folders with reflinks, and on DRBD over thin LVM.\n"
-			"A running guest is paused for a moment, and for at most 10 seconds. On other\n"
-			"storages the guest must be off, and is copied. A guest can have 32 snapshots.",
+			"It is instant on thin LVM, ZFS and Ceph, in folders with reflinks, and on DRBD\n"
+			"over thin LVM or ZFS. A running guest is paused for a moment, and for at most\n"
+			"10 seconds. On other storages the guest must be off, and is copied. A guest can\n"
+			"have 32 snapshots.",
 		.examples = {{"essaim vm snapshot web before-upgrade", NULL},
 			     {"essaim job add nightly --every 1d -- vm snapshot web --keep 7", NULL}},
 		.show = CLIENT(show_done),
