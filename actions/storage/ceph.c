@@ -105,12 +105,25 @@ bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE])
 
 /* ---- errors ---- */
 
+#define REPORT_LINE_SIZE 1024
+
 static bool mentions(const char *text, int error)
 {
 	char forms[2][16];
 	say(forms[0], sizeof forms[0], "(%d) ", error);
 	say(forms[1], sizeof forms[1], "errno %d]", error);
 	return strstr(text, forms[0]) != NULL || strstr(text, forms[1]) != NULL;
+}
+
+/* Other lines may be Ceph's log, which can mention ENOENT for something else. */
+static bool reports_absence(const char *text, const char *phrase)
+{
+	char line[REPORT_LINE_SIZE];
+	const char *start = strstr(text, phrase);
+	if (start == NULL)
+		return false;
+	say(line, sizeof line, "%.*s", (int)strcspn(start, "\n"), start);
+	return mentions(line, ENOENT);
 }
 
 /* A monitor without an address and a missing library are reported as ENOENT too. */
@@ -125,13 +138,12 @@ int ceph_error_read(const char *text, int code)
 	if (code == EACCES || mentions(text, EACCES) || mentions(text, EPERM) ||
 	    strstr(text, "EACCES") != NULL)
 		return EACCES;
-	if (mentions(text, ENOENT) && strstr(text, "error opening pool") != NULL)
+	if (reports_absence(text, "error opening pool"))
 		return ENXIO;
-	if (strstr(text, "No such key: ") != NULL)
+	if (strstr(text, CEPH_NO_SUCH_KEY) != NULL)
 		return ENOENT;
-	for (size_t i = 0; mentions(text, ENOENT) && i < sizeof absences / sizeof absences[0];
-	     i++) {
-		if (strstr(text, absences[i]) != NULL)
+	for (size_t i = 0; i < sizeof absences / sizeof absences[0]; i++) {
+		if (reports_absence(text, absences[i]))
 			return ENOENT;
 	}
 	return EIO;

@@ -37,6 +37,8 @@ bool ceph_monitor_next(const char **list, struct ceph_monitor *out);
 /* Accepts commas, semicolons and blanks between monitors, and writes commas. */
 bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE]);
 
+#define CEPH_NO_SUCH_KEY "No such key: " /* from `rados getomapval`, on stdout */
+
 /*
  * The errno for what one of Ceph's programs wrote to stderr, and its exit code. ENOENT: the pool
  * has answered, and lacks the image or object. ENXIO: there is no such pool.

@@ -153,6 +153,14 @@ static int explain(const char *source, int errors, int code)
 	               text[0] != '\0' ? last_line(text) : "its client gave no reason");
 }
 
+/* Ceph's library may log to stderr at any time, so stderr need not be empty in this case. */
+static bool reports_missing_key(int output)
+{
+	char start[sizeof CEPH_NO_SUCH_KEY] = "";
+	return pread(output, start, sizeof start - 1, 0) > 0 &&
+	       strcmp(start, CEPH_NO_SUCH_KEY) == 0;
+}
+
 /* Closing the connection interrupts a program that still runs. */
 static int await(const char *source, int launcher, int output, int errors, int timeout_ms)
 {
@@ -162,9 +170,7 @@ static int await(const char *source, int launcher, int output, int errors, int t
 	else
 		recv(launcher, &code, sizeof code, 0);
 	close(launcher);
-	/* rados reports a missing key on stdout. */
-	return code == 0 ? 0
-	                 : explain(source, lseek(errors, 0, SEEK_END) > 0 ? errors : output, code);
+	return code == 0 ? 0 : explain(source, reports_missing_key(output) ? output : errors, code);
 }
 
 /* ---- commands ---- */

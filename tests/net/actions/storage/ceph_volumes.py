@@ -8,7 +8,7 @@ import counter
 import import_files
 from backup_site import Repository
 from case import case
-from ceph import POOL
+from ceph import POOL, USER
 from ceph_site import CephSite
 from cluster import expect, wait_for
 from everyday_site import local_file
@@ -61,17 +61,21 @@ def volumes(clusters: list[Any]) -> None:
     s.do("volume", "create", "pool/ours", "4M")
     s.ceph.run("rbd", "rm", f"{POOL}/ours")
     s.ceph.run("rbd", "rename", f"{POOL}/theirs", f"{POOL}/ours")
+    for option, value in (("log_to_stderr", "true"), ("debug_rados", "1")):  # Its programs now always write to stderr.
+        s.ceph.run("ceph", "config", "set", f"client.{USER}", option, value)
     for words in (("remove",), ("extend", "1G"), ("rename", "other"), ("snapshot", "other")):
         s.fails("volume", words[0], "pool/ours", *words[1:], says="is not the recorded volume")
     expect(s.ceph.images() == ["ours"] and s.ceph.read("ours") == IMAGE, "the stranger's image is unchanged")
 
 
-@case("ceph: another user's image with the name of a volume is not started, attached or renamed", lasts=50)
+@case("ceph: another user's image with the name of a volume is not started, attached or renamed", lasts=70)
 def namesakes(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     create(s, "web")
     create(s, "other", "local")
     s.do("vm", "snapshot", "web", "good")
+    Repository(s.c, lambda *words: s.run(1, *words)).add()
+    s.do("backup", "run", "web")
     s.do("volume", "create", "pool/data", "4M")
     for image in ("web", "data"):
         s.ceph.run("rbd", "rename", f"{POOL}/{image}", f"{POOL}/{image}-aside")

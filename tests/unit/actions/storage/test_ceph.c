@@ -51,6 +51,12 @@ static void only_an_answer_of_the_pool_means_absent(void **state)
 	    {"failed to add image to trash: (122) Disk quota exceeded\nrbd: delete error: (2) No "
 	     "such",
 	     2, ENOSPC},
+	    {"-1 auth: no keyring: (2) No such file or directory\n"
+	     "rbd: error opening image web: (5) Input/output error",
+	     5, EIO},
+	    {"rbd: error opening pool 'vms': (5) Input/output error\n-1 asok: (2) No such", 5, EIO},
+	    {"-1 monclient: no auth handler\nrbd: error opening image web: (2) No such\n", 2,
+	     ENOENT},
 	    {"", 2, EIO},
 	};
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
