@@ -47,7 +47,7 @@ GUARDS = {
     "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
                       "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted "
                       "spare_needed leave_out kept_is_no_longer_due drop_record rows plan_stand_in reduce_as_planned "
-                      "find_replacement must_be_chosen",
+                      "find_replacement must_be_chosen releases_volumes",
     "verb_drbd_volume.c": "drbd_volume_plan drbd_volume_resource plan_rename renamed rename_rows plan_remove "
                           "mark_removing skipped_copy keep_rest remove_rows",
     "verb_maintenance.c": "plan_on_host",

@@ -91,6 +91,16 @@ static bool needs_kept_disk(void *why, const struct engine_member *node, const s
 	return false;
 }
 
+/* The workflow removes replaced volumes after this child, and relies on its checks. */
+static bool releases_volumes(const struct arguments *arguments)
+{
+	for (uint32_t i = 0; i < kept.count; i++) {
+		if (kept_under_own_name(&kept, i))
+			return arguments_get(arguments, "child") != NULL;
+	}
+	return false;
+}
+
 /* ---- the plan ---- */
 
 static bool add_target(struct operation_plan *plan, node_id node)
@@ -168,8 +178,10 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	bool member = view_member_by_id(context->view, kept.source, &node);
 	bool deletes = member && arguments_get(context->arguments, "forget") == NULL &&
 	               (node.state != UNREACHABLE || kept_has_disks(&kept));
-	if ((deletes && !may_delete(context, &node, plan, why)) ||
-	    !memo_set(plan->memo, "guest", kept.owner) ||
+	if (deletes ? !may_delete(context, &node, plan, why)
+	            : releases_volumes(context->arguments) && !plan_observation(context, plan, why))
+		return false;
+	if (!memo_set(plan->memo, "guest", kept.owner) ||
 	    !memo_set(plan->memo, kept.tag, deletes ? "due" : "gone"))
 		return false;
 	for (uint32_t i = 0; i < kept.count; i++) {
@@ -238,9 +250,11 @@ static int check_unused(const struct plan_context *context, const char *title,
 		return 0;
 	if (!plan_stand_in(context, plan))
 		return -E2BIG;
-	if (!view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
+	bool away =
+	    !view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE;
+	if (away && !releases_volumes(context->arguments))
 		return 0;
-	int status = kept_may_go(&with_chosen, &kept, why);
+	int status = away ? 0 : kept_may_go(&with_chosen, &kept, why);
 	struct step_why missing;
 	if (find_replacement(context->view) &&
 	    kept_misses_successor(context, &kept, &successor, &missing)) {
@@ -307,21 +321,15 @@ static int rehearse_observation(const struct plan_context *context, const char *
 	return -EIO;
 }
 
-/* The workflow removes replaced volumes after this child, and relies on its checks. */
 static bool must_be_chosen(const struct plan_context *context, struct step_why *why)
 {
-	for (uint32_t i = 0; i < kept.count; i++) {
-		if (!kept_under_own_name(&kept, i) ||
-		    arguments_get(context->arguments, "child") == NULL)
-			continue;
-		unsigned long long id = kept_operation(&kept);
-		verdict_why(
-		    why, STEP_FAILED,
-		    "the state %llu cannot be deleted with the others: essaim volume confirm %llu",
-		    id, id);
-		return true;
-	}
-	return false;
+	unsigned long long id = kept_operation(&kept);
+	if (!releases_volumes(context->arguments))
+		return false;
+	verdict_why(why, STEP_FAILED,
+	            "the state %llu cannot be deleted with the others: essaim volume confirm %llu",
+	            id, id);
+	return true;
 }
 
 static bool is_meant(const struct engine_view *view, const struct disk_list *record,
@@ -532,7 +540,10 @@ static const struct disk_list *unread_tags(CONTEXT)
 		return NULL;
 	for (uint32_t cursor = 0; kept_next_plain(context->view, &cursor, &kept);) {
 		reduce_as_planned(context);
-		if (!volume_memo_is(context, kept.tag, "due") || !find_replacement(context->view))
+		bool goes = volume_memo_is(context, kept.tag, "due") ||
+		            (volume_memo_is(context, kept.tag, "gone") &&
+		             releases_volumes(&context->operation->arguments));
+		if (!goes || !find_replacement(context->view))
 			continue;
 		memcpy(tagged.tag, kept.tag, sizeof tagged.tag);
 		kept_add_tagged_successors(context->view, &kept, &successor, &tagged);

@@ -208,6 +208,38 @@ static void a_drbd_volume_needs_a_current_copy_to_be_a_successor(void **state)
 	}
 }
 
+/* The workflow removes the replaced volume once this child has succeeded. */
+static void a_successor_is_checked_although_the_host_of_the_record_has_left(void **state)
+{
+	FOR_VARIANTS("idle both-failed assumed host-silent")
+	{
+		begin("");
+		struct drbd_row resource = mirror(web, DRBD_PER_DISK);
+		add_volume("mirror", "disk", 0, "essaim-7-0");
+		report_copies(&resource);
+		add_lost_predecessor(resource);
+		keep_state("essaim-7-0", web, "/srv/old", "/dev/essaim/mirror/disk");
+		list.source = list.target = GONE;
+		list.keeps_volumes = true;
+		list.disks[0].id = disk_id_from("essaim-7-0");
+		list.disks[0].from =
+		    (struct disk_end){DISK_DEVICE, .path = "/dev/essaim/mirror/before",
+		                      .storage = "mirror", .volume = "before", .tag = "essaim-3-0"};
+		list.kept_at_seconds = 0;
+		update_record();
+		if (is("host-silent"))
+			silence(A, false);
+		give("volume", "7");
+		give("child", "yes");
+		if (is("assumed"))
+			give(ASSUME_UNUSED_KEY, "yes");
+		assert_only_in("idle assumed", is_accepted("volume", "confirm"));
+		assert_only_in("both-failed", says("no host reports a current copy"));
+		assert_only_in("host-silent", says("'a' does not answer"));
+		assert_only_in("idle assumed", strstr(plan.memo, "observe") != NULL);
+	}
+}
+
 static bool step_runs(const struct verb_step *step, const char *word)
 {
 	static struct command_line command;
@@ -556,6 +588,7 @@ int main(void)
 	    cmocka_unit_test(a_logical_volume_without_a_tag_is_no_successor),
 	    cmocka_unit_test(a_logical_volume_with_a_fault_is_no_successor),
 	    cmocka_unit_test(a_drbd_volume_needs_a_current_copy_to_be_a_successor),
+	    cmocka_unit_test(a_successor_is_checked_although_the_host_of_the_record_has_left),
 	    cmocka_unit_test(the_host_reads_the_tag_before_anything_is_deleted),
 	    cmocka_unit_test(a_pool_must_confirm_the_tag_of_a_successor),
 	    cmocka_unit_test(a_plain_file_is_followed_through_later_moves),
