@@ -20,6 +20,7 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/network/networks.h"
@@ -614,6 +615,8 @@ static int plan_manifest(struct restorer *r, struct operation_plan *out)
 		status = list_disks(r);
 	if (status == 0 && r->disks.move)
 		status = sources_may_go(r->context, &r->disks, r->why);
+	if (status == 0)
+		status = sources_require_own_in_dry_run(r->context, &r->disks, r->why);
 	if (status != 0)
 		return status;
 	out->targets[out->target_count++] = r->place.node.id;

@@ -420,6 +420,8 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 	if (status == 0)
 		status = revert_choose_disks(r);
 	if (status == 0)
+		status = sources_require_own_in_dry_run(context, &r->leaving, why);
+	if (status == 0)
 		status = check_storages(r);
 	if (status == 0)
 		status = revert_check_guest(context, row, why);

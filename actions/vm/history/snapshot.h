@@ -115,6 +115,9 @@ enum copy_presence volume_check_tag(const struct plan_context *context, node_id 
 /* Refuses a lost or unknown disk of that record. In a real run, the steps do. 0 or -errno. */
 int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
                             const char *path, struct step_why *why);
+/* Likewise for the sources of that list in a pool, which are about to be renamed. */
+int sources_require_own_in_dry_run(const struct plan_context *context, const struct disk_list *list,
+                                   struct step_why *why);
 
 /* ---- snapshot_plan.c ---- */
 

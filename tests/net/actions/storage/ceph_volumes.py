@@ -84,7 +84,9 @@ def namesakes(clusters: list[Any]) -> None:
     for words in ("vm start web", "vm start web --dry-run", "vm start web --on n2", "vm migrate web --to n2",
                   "vm attach other --volume pool/data"):
         s.fails(*words.split(), says="lacks essaim's tag")
-    s.fails("vm", "revert", "web", "--to", "good", "--confirm", "web", says="is not the recorded volume")
+    for words in ("vm revert web --to good", "backup restore web"):
+        for option in (["--dry-run"], []):
+            s.fails(*words.split(), "--confirm", "web", *option, says="is not the recorded volume")
     expect(s.ceph.images() == before and s.ceph.read("web") == s.ceph.read("data") == bootable(),
            f"both images are unchanged: {s.ceph.images()}")
 
