@@ -19,6 +19,8 @@ actions_sources += files(
   'ha/placement_new.c',
   'ha/ability.c',
   'ha/placement_rule.c',
+  'history/confirm.c',
+  'history/confirm_plan.c',
   'history/confirm_volumes.c',
   'history/guest_state.c',
   'history/successor_checks.c',

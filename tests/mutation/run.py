@@ -29,6 +29,9 @@ ROOT = HERE.parents[1]
 Group = collections.namedtuple("Group", "files units operations wanted")
 # In these files, only the functions that refuse a request or spare a disk are changed.
 GUARDS = {
+    "confirm.c": "confirm_leave_out confirm_find_replacement confirm_releases_volumes",
+    "confirm_plan.c": "successor_answers plan_observation may_delete choose check_unused plan_for spare_needed "
+                      "confirm_plan_volume confirm_plan_vm kept_is_no_longer_due plan_stand_in must_be_chosen",
     "confirm_volumes.c": "volume_removals has_volumes plan_removals",
     "disk_kept.c": "kept_is_of_operation kept_is_meant kept_is_confirmed kept_volume_find is_silent "
                    "kept_has_expired",
@@ -44,10 +47,8 @@ GUARDS = {
     "revert_rows.c": "keeps_state store_state is_recorded drop_volumes follow_disk keep_for_good "
                      "update_other_record revert_rows",
     "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
-    "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
-                      "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted "
-                      "spare_needed leave_out kept_is_no_longer_due drop_record rows plan_stand_in reduce_as_planned "
-                      "find_replacement must_be_chosen releases_volumes",
+    "verb_confirm.c": "needs_kept_disk next_due find_successor observe observed any_due delete_next deleted "
+                      "drop_record rows reduce_as_planned",
     "verb_drbd_volume.c": "drbd_volume_plan drbd_volume_resource plan_rename renamed rename_rows plan_remove "
                           "mark_removing skipped_copy keep_rest remove_rows",
     "verb_maintenance.c": "plan_on_host",
