@@ -105,8 +105,6 @@ bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE])
 
 /* ---- errors ---- */
 
-#define REPORT_LINE_SIZE 1024
-
 static bool mentions(const char *text, int error)
 {
 	char forms[2][16];
@@ -115,14 +113,38 @@ static bool mentions(const char *text, int error)
 	return strstr(text, forms[0]) != NULL || strstr(text, forms[1]) != NULL;
 }
 
-/* Other lines may be Ceph's log, which can mention ENOENT for something else. */
+static bool begins_log_record(const char *text)
+{
+	for (const char *form = "0000-00-00T00:00:00."; *form != '\0'; form++, text++) {
+		if (*form == '0' ? *text < '0' || *text > '9' : *text != *form)
+			return false;
+	}
+	return true;
+}
+
+void ceph_without_log(const char *text, char out[CEPH_ERRORS_SIZE])
+{
+	size_t size = 0;
+	while (*text != '\0' && size + 1 < CEPH_ERRORS_SIZE) {
+		if (begins_log_record(text)) {
+			text += strcspn(text, "\n");
+			text += *text == '\n';
+		} else {
+			out[size++] = *text++;
+		}
+	}
+	out[size] = '\0';
+}
+
+/* Only the program's own message counts: its log can mention ENOENT for something else. */
 static bool reports_absence(const char *text, const char *phrase)
 {
-	char line[REPORT_LINE_SIZE];
-	const char *start = strstr(text, phrase);
-	if (start == NULL)
+	char own[CEPH_ERRORS_SIZE];
+	ceph_without_log(text, own);
+	char *line = strstr(own, phrase);
+	if (line == NULL)
 		return false;
-	say(line, sizeof line, "%.*s", (int)strcspn(start, "\n"), start);
+	line[strcspn(line, "\n")] = '\0';
 	return mentions(line, ENOENT);
 }
 

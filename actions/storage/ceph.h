@@ -38,7 +38,10 @@ bool ceph_monitor_next(const char **list, struct ceph_monitor *out);
 bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE]);
 
 #define CEPH_NO_SUCH_KEY "No such key: " /* from `rados getomapval`, on stdout */
+#define CEPH_ERRORS_SIZE 4096
 
+/* Leaves out the records that Ceph's library logs to stderr, even in the middle of a line. */
+void ceph_without_log(const char *text, char out[CEPH_ERRORS_SIZE]);
 /*
  * The errno for what one of Ceph's programs wrote to stderr, and its exit code. ENOENT: the pool
  * has answered, and lacks the image or object. ENXIO: there is no such pool.

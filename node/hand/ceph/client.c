@@ -24,7 +24,7 @@
 #define DATA_TIMEOUT_S 60
 #define COMMAND_TIMEOUT_MS 40000
 #define DEAD_CLIENT_S 33 /* Ceph drops it after 30 seconds. */
-#define ERRORS_MAX 4096
+#define ERRORS_MAX (CEPH_ERRORS_SIZE - 1)
 #define RADOS_SOCKET RESTIC_FOLDER "/rados"
 #define EXPORTS_PATH RESTIC_FOLDER "/exports"
 #define EXPORT_SLOTS 8 /* for each image: locks on bytes of that file */
@@ -124,7 +124,7 @@ static const char *last_line(char *text)
 
 static int explain(const char *source, int errors, int code)
 {
-	char text[ERRORS_MAX + 1];
+	char text[CEPH_ERRORS_SIZE], own[CEPH_ERRORS_SIZE];
 	off_t size = lseek(errors, 0, SEEK_END);
 	ssize_t got = pread(errors, text, ERRORS_MAX, size > ERRORS_MAX ? size - ERRORS_MAX : 0);
 	text[got > 0 ? got : 0] = '\0';
@@ -149,8 +149,10 @@ static int explain(const char *source, int errors, int code)
 	if (error == ENXIO)
 		return EXPLAIN(error, "Ceph has no pool '%.*s': ceph osd pool ls",
 		               (int)strcspn(CEPH_SPEC(source), "/"), CEPH_SPEC(source));
+	ceph_without_log(text, own);
+	const char *message = last_line(own[0] != '\0' ? own : text);
 	return EXPLAIN(error, "Ceph failed for %s: %s", CEPH_SPEC(source),
-	               text[0] != '\0' ? last_line(text) : "its client gave no reason");
+	               message[0] != '\0' ? message : "its client gave no reason");
 }
 
 /* Ceph's library may log to stderr at any time, so stderr need not be empty in this case. */

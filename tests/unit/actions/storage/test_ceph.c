@@ -57,6 +57,11 @@ static void only_an_answer_of_the_pool_means_absent(void **state)
 	    {"rbd: error opening pool 'vms': (5) Input/output error\n-1 asok: (2) No such", 5, EIO},
 	    {"-1 monclient: no auth handler\nrbd: error opening image web: (2) No such\n", 2,
 	     ENOENT},
+	    {"rbd: error opening image web2027-01-04T03:56:58.098+0000 7f2b -1 monclient: x\n"
+	     ": (2) No such",
+	     2, ENOENT},
+	    {"2027-01-04T03:56:58.098+0000 7f2b -1 librbd: error removing a lock: (2) No such\n", 2,
+	     EIO},
 	    {"", 2, EIO},
 	};
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
