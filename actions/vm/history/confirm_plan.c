@@ -34,6 +34,19 @@ static bool add_target(struct operation_plan *plan, node_id node)
 	return true;
 }
 
+/* Earlier records of deleted machines may have added their hosts already. */
+static bool put_first(struct operation_plan *plan, node_id node)
+{
+	if (!add_target(plan, node))
+		return false;
+	for (uint32_t i = 1; i < plan->target_count; i++) {
+		if (plan->targets[i] == node)
+			plan->targets[i] = plan->targets[0];
+	}
+	plan->targets[0] = node;
+	return true;
+}
+
 static bool successor_answers(const struct engine_view *view, struct step_why *why)
 {
 	char reason[NAME_MAX_SIZE + 32] = "their node has left the cluster";
@@ -62,10 +75,8 @@ static bool plan_observation(const struct plan_context *context, struct operatio
 		return true;
 	if (memo_get(plan->memo, "successor", first, sizeof first))
 		return strcmp(first, name) == 0 && plan->targets[0] == successor.node;
-	plan->targets[0] = successor.node;
-	plan->target_count = 1;
-	return plan_revised(context, plan) && memo_set(plan->memo, "successor", name) &&
-	       memo_set(plan->memo, "observe", kept.tag);
+	return put_first(plan, successor.node) && plan_revised(context, plan) &&
+	       memo_set(plan->memo, "successor", name) && memo_set(plan->memo, "observe", kept.tag);
 }
 
 static bool may_delete(const struct plan_context *context, const struct engine_member *node,

@@ -404,6 +404,20 @@ static void the_plan_says_whether_a_disk_is_deleted_or_forgotten(void **state)
 	}
 }
 
+static void the_host_of_an_earlier_deletion_stays_a_target(void **state)
+{
+	migrate_to(B);
+	keep_state("essaim-6-0", web, "/srv/first", "/srv/first");
+	list.source = list.target = C;
+	list.deleted[0] = 'x';
+	update_record();
+	give("volume", WEB_UUID);
+	assert_true(is_accepted("volume", "confirm"));
+	assert_true(announces("delete /srv/first.kept-6-0 on c"));
+	assert_int_equal(plan.targets[0], B);
+	assert_int_equal(plan.targets[1], C);
+}
+
 static void a_refusal_does_not_advise_deleting_an_unrelated_state(void **state)
 {
 	FOR_VARIANTS("other-guest silent")
@@ -616,6 +630,7 @@ int main(void)
 	    cmocka_unit_test(only_the_volumes_of_the_record_are_removed),
 	    cmocka_unit_test(a_replaced_volume_goes_after_the_check_of_its_successor),
 	    cmocka_unit_test(the_plan_says_whether_a_disk_is_deleted_or_forgotten),
+	    cmocka_unit_test(the_host_of_an_earlier_deletion_stays_a_target),
 	    cmocka_unit_test(a_refusal_does_not_advise_deleting_an_unrelated_state),
 	    cmocka_unit_test(a_confirmation_needs_its_whole_memo_and_all_locks),
 	    cmocka_unit_test(a_needed_disk_is_not_deleted_for_lack_of_room_in_the_memo),
