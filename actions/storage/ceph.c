@@ -162,13 +162,16 @@ int ceph_error_read(const char *text, int code)
 		return EACCES;
 	if (reports_absence(text, "error opening pool"))
 		return ENXIO;
-	if (strstr(text, CEPH_NO_SUCH_KEY) != NULL)
-		return ENOENT;
 	for (size_t i = 0; i < sizeof absences / sizeof absences[0]; i++) {
 		if (reports_absence(text, absences[i]))
 			return ENOENT;
 	}
 	return EIO;
+}
+
+bool ceph_reports_missing_key(const char *output)
+{
+	return strstr(output, "No such key: ") == output;
 }
 
 /* ---- access ---- */

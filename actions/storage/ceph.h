@@ -37,7 +37,6 @@ bool ceph_monitor_next(const char **list, struct ceph_monitor *out);
 /* Accepts commas, semicolons and blanks between monitors, and writes commas. */
 bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE]);
 
-#define CEPH_NO_SUCH_KEY "No such key: " /* from `rados getomapval`, on stdout */
 #define CEPH_ERRORS_SIZE 4096
 
 /* Leaves out the records that Ceph's library logs to stderr, even in the middle of a line. */
@@ -47,6 +46,8 @@ void ceph_without_log(const char *text, char out[CEPH_ERRORS_SIZE]);
  * has answered, and lacks the image or object. ENXIO: there is no such pool.
  */
 int ceph_error_read(const char *text, int code);
+/* For the start of what `rados getomapval` wrote to stdout before it failed. */
+bool ceph_reports_missing_key(const char *output);
 
 /* With the key. */
 json_t *ceph_access_json(const struct ceph_access *access);

@@ -155,12 +155,10 @@ static int explain(const char *source, int errors, int code)
 	               message[0] != '\0' ? message : "its client gave no reason");
 }
 
-/* Ceph's library may log to stderr at any time, so stderr need not be empty in this case. */
 static bool reports_missing_key(int output)
 {
-	char start[sizeof CEPH_NO_SUCH_KEY] = "";
-	return pread(output, start, sizeof start - 1, 0) > 0 &&
-	       strcmp(start, CEPH_NO_SUCH_KEY) == 0;
+	char start[32] = "";
+	return pread(output, start, sizeof start - 1, 0) > 0 && ceph_reports_missing_key(start);
 }
 
 /* Closing the connection interrupts a program that still runs. */
@@ -172,7 +170,9 @@ static int await(const char *source, int launcher, int output, int errors, int t
 	else
 		recv(launcher, &code, sizeof code, 0);
 	close(launcher);
-	return code == 0 ? 0 : explain(source, reports_missing_key(output) ? output : errors, code);
+	if (code != 0 && reports_missing_key(output))
+		return EXPLAIN(ENOENT, "Ceph lacks an entry of %s", CEPH_SPEC(source));
+	return code == 0 ? 0 : explain(source, errors, code);
 }
 
 /* ---- commands ---- */
