@@ -130,8 +130,9 @@ def delete(clusters: list[Any]) -> None:
     kept = [row["path"] for row in s.c.essaim(3, "volume", "kept")["kept"] if row["owner"] == "web"]
     expect(len(kept) == 6, f"two volumes, a file, its state and its definition are kept: {kept}")
     expect("<name>web</name>" in s.file(1, kept[-1]).read_text(), "the definition can be read")
-    refused(s, "vm", "create", "again", "--volume", kept[1], says=f"essaim volume rename {kept[1]} spare")
-    run(s, "volume", "rename", kept[1], "spare")
+    (spare,), files = [one for one in kept if one.startswith("local/spare.")], [one for one in kept if one[0] == "/"]
+    refused(s, "vm", "create", "again", "--volume", spare, says=f"essaim volume rename {spare} spare")
+    run(s, "volume", "rename", spare, "spare")
     run(s, "vm", "create", "web", "--disk", "1M@local", "--node", "n1")
 
     run(s, "cluster", "set", "keep-sources", "1s")
@@ -139,7 +140,7 @@ def delete(clusters: list[Any]) -> None:
     expect(s.files(1) == ["common.raw", "spare.raw", "web.raw"], f"the others are left: {s.files(1)}")
     expect(s.file(1, f"{FOLDER}/spare.raw").read_bytes().startswith(b"precious"), "a recovered volume too")
     expect(Path(base).exists() and Path(cd).exists(), "and the backing file and the CD")
-    expect(not any(s.file(1, path).exists() for path in kept[2:]), "the kept files are deleted")
+    expect(len(files) == 4 and not any(s.file(1, path).exists() for path in files), "the kept files are deleted")
 
     run(s, "cluster", "set", "keep-sources", "1d")
     moved = result_of(s, "vm", "migrate", "web", "--storage", "vms")["operation"]
