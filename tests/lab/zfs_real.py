@@ -106,7 +106,9 @@ def guest_data_stays_inactive(lab: ZfsSite) -> None:
 
 def expect_hidden_partitions(lab: ZfsSite, volume: str) -> str:
     """Returns the device."""
-    wait_for(lambda: lab.b.try_("ls /dev/zd*p16 && udevadm settle")[0] == 0, "the kernel has read the partitions")
+    # A new zvol's device often has the mode `full` already. ZFS then keeps the device, and nothing reads its table.
+    read = f"ls /dev/zd*p16 || blockdev --rereadpt {ZVOLS}/{volume}; ls /dev/zd*p16 && udevadm settle"
+    wait_for(lambda: lab.b.try_(read)[0] == 0, "the kernel has read the partitions")
     device = str(lab.sh("b", f"realpath {ZVOLS}/{volume}"))
     expect("p" not in device, f"the link of {volume} leads to the whole zvol: {device}")
     expect("ID_FS_TYPE" not in lab.sh("b", f"udevadm info {device}p1") and
