@@ -99,6 +99,7 @@ struct lease {
 	struct waiting_answer last_accepted;
 	instant rival_until;       /* The candidate that has our promise may be writing until then. */
 	instant refusals_used_up;  /* of the budget for refusing PREPAREs */
+	instant repeats_used_up;   /* of the budget for repeating PROMISEs */
 	instant disk_check_at;     /* next synced write */
 	instant disk_asked;        /* when the oldest unanswered synced write was asked; NEVER */
 	uint64_t disk_asked_number;

@@ -94,6 +94,9 @@ static bool config_passes(struct gossip *g, node_id from, const struct ballot *m
 
 #define REFUSALS_PER_SECOND 400
 #define REFUSALS_BURST 200
+#define REPEATED_BYTES_PER_SECOND 32768
+#define REPEATS_PER_SECOND_MIN 2
+#define REPEATS_BURST_SECONDS 4
 
 /*
  * Voter and candidate of one node share one log: who promised another ballot leaves its own, or its
@@ -119,9 +122,26 @@ static void refuse_prepare(struct gossip *g, node_id from, const struct prepare 
 	g->lease.refusals_used_up = refusals.used_up;
 }
 
+/* A candidate that does not hear this voter asks 25 times a second, and each promise carries the same entries. */
+static bool promise_may_repeat(struct gossip *g, const struct entry *entries, uint32_t count)
+{
+	size_t size = 0;
+	for (uint32_t i = 0; i < count; i++)
+		size += entries[i].command.size;
+	if (size == 0)
+		return true;
+	uint32_t per_second = (uint32_t)(REPEATED_BYTES_PER_SECOND / size);
+	if (per_second < REPEATS_PER_SECOND_MIN)
+		per_second = REPEATS_PER_SECOND_MIN;
+	struct budget repeats = {g->lease.repeats_used_up};
+	bool allowed = budget_spend(&repeats, g->now.boot, per_second, REPEATS_BURST_SECONDS * per_second);
+	g->lease.repeats_used_up = repeats.used_up;
+	return allowed;
+}
+
 static bool prepare_passes(struct gossip *g, node_id from, const struct prepare *m)
 {
-	uint32_t count;
+	uint32_t count = 0;
 	if (other_grant_live(g, &m->owner) && !WEAKENED(g, WEAK_V2_LIVE)) {
 		if (WEAKENED(g, WEAK_V2_PROMISED) &&
 		    ballot_compare(&m->ballot, &g->durable.promised) > 0)
@@ -142,7 +162,7 @@ static bool prepare_passes(struct gossip *g, node_id from, const struct prepare 
 		voter_reject(g, from, &m->ballot, REJECT_LAGGING);
 		return false;
 	}
-	return true;
+	return !ballot_equal(&m->ballot, &g->durable.promised) || promise_may_repeat(g, g->lease.list, count);
 }
 
 /* A stalled link delivers all its repetitions at once, and each promise can carry a long log. */
