@@ -84,6 +84,7 @@ static void client_free(struct client *c)
 	restore_free(c->restore);
 	inquiry_free(c->inquiry);
 	procedure_link_free(c->procedure);
+	free(c->deferred);
 	free(c->prefix);
 	free(c->request);
 	free(c);

@@ -15,6 +15,7 @@
 #include "node/control/api_response.h"
 #include "node/control/control_verbs.h"
 #include "node/journal.h"
+#include "proto/codec/codec.h"
 #include "proto/text/text.h"
 
 #define SURPLUS_MAX 64
@@ -243,6 +244,63 @@ void client_who(const struct client *client, char out[WHO_MAX_SIZE + 1])
 		snprintf(out, WHO_MAX_SIZE + 1, "uid %u", (unsigned)peer.uid);
 }
 
+static bool is_starting(const struct client *client)
+{
+	struct status_view status;
+	client_status(client, &status);
+	return status.standing == STANDING_STARTING;
+}
+
+static void submit(struct client *client, const struct command *command, duration patience)
+{
+	client->abandon = true;
+	client_limit(client, patience + ANSWER_GRACE);
+	struct input input = {.kind = INPUT_REQUEST};
+	input.request.client = client->id;
+	input.request.command = command;
+	input.request.patience = patience;
+	body_step(client->body, &input);
+}
+
+struct deferred_command {
+	instant until;
+	size_t size;
+	uint8_t bytes[2 * VALUE_MAX_SIZE];
+	_Alignas(16) uint8_t arena[2 * VALUE_MAX_SIZE];
+};
+
+static void submit_deferred(struct client *client)
+{
+	struct deferred_command *deferred = client->deferred;
+	struct arena arena = {deferred->arena, sizeof deferred->arena, 0};
+	struct command command;
+	duration left = deferred->until - body_clock_monotonic();
+	if (left > 0 && is_starting(client)) {
+		client_later(client, CATCH_UP_POLL, submit_deferred);
+		return;
+	}
+	client->deferred = NULL;
+	if (command_decode(deferred->bytes, deferred->size, &arena, &command))
+		submit(client, &command, left > CATCH_UP_POLL ? left : CATCH_UP_POLL);
+	else
+		client_refuse_answer(client, &(struct answer){.code = ANSWER_NO_MASTER, .text = text_bytes("this node is still starting")});
+	free(deferred);
+}
+
+/* The socket opens before the daemon's start is on disk, and until then the core refuses commands. */
+static bool defer_while_starting(struct client *client, const struct command *command)
+{
+	free(client->deferred);
+	struct deferred_command *deferred = client->deferred = is_starting(client) ? malloc(sizeof *deferred) : NULL;
+	if (deferred == NULL)
+		return false;
+	deferred->until = body_clock_monotonic() + client->patience;
+	deferred->size = command_encode(command, deferred->bytes, sizeof deferred->bytes);
+	if (deferred->size > 0)
+		client_later(client, CATCH_UP_POLL, submit_deferred);
+	return deferred->size > 0;
+}
+
 void client_ask(struct client *client, const struct command *command, answer_render *render)
 {
 	char who[WHO_MAX_SIZE + 1];
@@ -253,13 +311,8 @@ void client_ask(struct client *client, const struct command *command, answer_ren
 	         command->key.size > 0 ? (const char *)command->key.data : "");
 	client->if_version = command->if_version;
 	client->render = render;
-	client->abandon = true;
-	client_limit(client, client->patience + ANSWER_GRACE);
-	struct input input = {.kind = INPUT_REQUEST};
-	input.request.client = client->id;
-	input.request.command = &asked;
-	input.request.patience = client->patience;
-	body_step(client->body, &input);
+	if (!defer_while_starting(client, &asked))
+		submit(client, &asked, client->patience);
 }
 
 void client_later(struct client *client, duration in, client_step *step)
@@ -320,16 +373,6 @@ static void poll_fresh(struct client *client)
 		              "it did not catch up with the master in time");
 }
 
-static void ask_master_position(struct client *client)
-{
-	struct status_view status;
-	client_status(client, &status);
-	if (status.standing == STANDING_STARTING && body_clock_monotonic() < client->catch_up_until)
-		client_later(client, CATCH_UP_POLL, ask_master_position);
-	else
-		client_ask(client, &(struct command){.kind = COMMAND_KV_GET, .key = text_bytes("position")}, NULL);
-}
-
 static void on_master_position(struct client *client, const struct answer *answer)
 {
 	struct status_view status;
@@ -355,5 +398,5 @@ void client_read_fresh(struct client *client, const json_t *args, client_step *s
 	client->fresh = step;
 	client->catch_up_until = body_clock_monotonic() + client->patience;
 	client->on_answer = on_master_position;
-	ask_master_position(client);
+	client_ask(client, &(struct command){.kind = COMMAND_KV_GET, .key = text_bytes("position")}, NULL);
 }

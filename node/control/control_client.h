@@ -94,6 +94,7 @@ struct client {
 	uint64_t if_version;
 	/* If set, it takes every answer instead. It runs inside a step of the core: see client_later. */
 	void (*on_answer)(struct client *client, const struct answer *answer);
+	struct deferred_command *deferred; /* client_ask, while the daemon is starting; owned */
 	client_step *later;
 	client_step *fresh; /* client_read_fresh */
 	client_step *caught_up; /* These three: client_catch_up. */

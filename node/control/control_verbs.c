@@ -13,8 +13,6 @@
 #include "node/requests/near_names.h"
 #include "node/requests/requests_identity.h"
 
-#define START_POLL (5 * MILLISECOND)
-
 /* Why a node of that standing cannot do what needs this, with the command that helps; NULL: it can. */
 static const char *lacks(const struct status_view *status, enum command_need need, const char **out_hint)
 {
@@ -68,45 +66,6 @@ static void run_command(struct client *client, const struct command_row *command
 	}
 }
 
-static bool is_answered_by_master(const char *verb)
-{
-	static const char *const asks[] = {"op start", "op wait", "op cancel", "kv get", "kv put", "kv delete", "lock renew"};
-	for (size_t i = 0; i < sizeof asks / sizeof asks[0]; i++)
-		if (strcmp(asks[i], verb) == 0)
-			return true;
-	return false;
-}
-
-static void run_checked(struct client *client, const struct command_row *command, const json_t *args);
-
-static void check_again(struct client *client)
-{
-	json_t *args = client->args;
-	client->args = NULL;
-	client->patience = client->catch_up_until - body_clock_monotonic();
-	if (client->patience < START_POLL)
-		client->patience = START_POLL;
-	run_checked(client, client->command, args);
-	json_decref(args);
-}
-
-/* The socket opens before the daemon's start is on disk, and until then the node cannot ask the master. */
-static bool waits_for_start(struct client *client, const struct command_row *command, const json_t *args,
-                            const struct status_view *status)
-{
-	if (status->standing != STANDING_STARTING || client->patience <= START_POLL)
-		return false;
-	bool writes = command->writes && command->needs == NEEDS_MEMBERSHIP;
-	/* A procedure makes requests of its own, and those wait. */
-	if (command->has_procedure || args_flag(args, "local") || !(writes || is_answered_by_master(client->verb)))
-		return false;
-	client->command = command;
-	client->args = json_deep_copy(args);
-	client->catch_up_until = body_clock_monotonic() + client->patience;
-	client_later(client, START_POLL, check_again);
-	return true;
-}
-
 static void run_checked(struct client *client, const struct command_row *command, const json_t *args)
 {
 	char what[64];
@@ -123,7 +82,7 @@ static void run_checked(struct client *client, const struct command_row *command
 		              "only root and members of group 'essaim' may read values ('readers' in [kv] of essaim.conf)");
 	else if (lacking != NULL)
 		client_refuse(client, ERROR_NOT_MEMBER, hint, what, "%s", lacking);
-	else if (!waits_for_start(client, command, args, &status))
+	else
 		run_command(client, command, args);
 }
 
@@ -143,11 +102,14 @@ static void run_verb(struct client *client, const struct control_request *reques
 
 bool control_asks_master(const json_t *root)
 {
+	static const char *const asks[] = {"op start", "op wait", "op cancel", "kv get", "kv put", "kv delete", "lock renew"};
 	struct control_request request;
 	struct error error;
+	bool found = false;
 	if (control_request_parse(root, &request, &error) < 0)
 		return false;
-	bool found = is_answered_by_master(request.verb);
+	for (size_t i = 0; i < sizeof asks / sizeof asks[0]; i++)
+		found = found || strcmp(asks[i], request.verb) == 0;
 	control_request_free(&request);
 	return found;
 }

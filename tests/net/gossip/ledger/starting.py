@@ -13,8 +13,10 @@ def commands_wait_for_start(clusters: list[Cluster]) -> None:
     c[1].terminate()
     disk = StalledSync(c[1])
     disk.freeze()
-    commands = (("kv", "put", "new", "2"), ("kv", "get", "old"), ("event", "send", "next"))
-    with ThreadPoolExecutor(len(commands)) as pool:
+    value = "x" * 65536
+    commands = (("kv", "put", "new", value), ("kv", "get", "old"), ("event", "send", "next"),
+                ("lock", "acquire", "report"), ("node", "sync"))
+    with ThreadPoolExecutor(len(commands) + 1) as pool:
         try:
             c[1].start(disk.environment)
             waiting = [pool.submit(c.essaim, 1, "--timeout", "50s", *words) for words in commands]
@@ -27,5 +29,5 @@ def commands_wait_for_start(clusters: list[Cluster]) -> None:
         finally:
             disk.thaw()
         results = [command.result() for command in waiting]
-    expect(results[1]["value"] == "1" and c.get(1, "new")["value"] == "2", results)
+    expect(results[1]["value"] == "1" and c.get(1, "new")["value"] == value, results)
     expect(c.essaim(1, "kv", "get", "late", check=False).returncode == 1, "the refused write was not made")
