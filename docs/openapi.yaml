@@ -1258,6 +1258,7 @@ paths:
               additionalProperties: false
               properties:
                 "ticket": {"type": "string", "description": "the ticket that was returned when the lock was acquired"}
+                "ttl_ms": {"type": "integer", "description": "the TTL that was returned with the ticket; the renewal fails if the cluster has a shorter one"}
                 "check": {"type": "string", "description": "renew it only while this health check passes"}
               required: ["ticket"]
       responses:

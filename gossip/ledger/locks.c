@@ -7,6 +7,7 @@
 #define TABLE 'l'
 #define STOP_MARGIN (250 * MILLISECOND) /* for SIGKILL to take effect */
 #define PROPOSE_AGAIN (20 * MILLISECOND)
+#define RENEWAL_TTL_LEVEL 7         /* An older node names a TTL that it has not confirmed yet. */
 #define IDLE_AFTER_MAX (3 * SECOND) /* without a renewal; or a third of the TTL */
 
 struct ticket {
@@ -251,6 +252,13 @@ static bool propose(struct gossip *g, enum command_kind kind, const struct lock_
 	return lease_acts(g, &g->now) && timeout_propose(g, &c) != 0;
 }
 
+/* A seizure or a restored disk can keep a ticket and lose the entry that confirmed its TTL. */
+static bool holder_expects_longer(const struct gossip *g, const struct command *renewal,
+                                  const struct lock_row *row)
+{
+	return level_of(g) >= RENEWAL_TTL_LEVEL && row->ttl != 0 && renewal->ttl > row->ttl;
+}
+
 void locks_renew(struct gossip *g, const struct command *c)
 {
 	struct answer answer = {.code = ANSWER_REFUSED,
@@ -258,8 +266,10 @@ void locks_renew(struct gossip *g, const struct command *c)
 	                        .text = text_bytes(outcome_text(LEDGER_LOCK_LOST))};
 	struct ticket *t = find_ticket(g->ledger.locks, c->token);
 	take_over_timers(g);
-	if (t != NULL && bytes_are(c->key, t->row.name) &&
-	    (!t->expiring || WEAKENED(g, WEAK_LOCK_EXPIRING))) {
+	bool found = t != NULL && bytes_are(c->key, t->row.name);
+	if (found && holder_expects_longer(g, c, &t->row)) {
+		answer.text = text_bytes("the cluster has recorded a shorter TTL for this ticket");
+	} else if (found && (!t->expiring || WEAKENED(g, WEAK_LOCK_EXPIRING))) {
 		restart_timer(g, t);
 		answer =
 		    (struct answer){.code = ANSWER_DONE, .version = t->row.fence, .found = true};

@@ -88,10 +88,11 @@ static void ask_next(struct client *client)
 		wait->confirmation =
 		    wait->kept || wait->ttl != wait->queue_ttl ? UNCONFIRMED : CONFIRMED;
 	}
+	bool has_own_ttl = wait->queued && wait->confirmation != UNCONFIRMED;
 	struct command command = {.kind = next_kind(wait),
 	                          .key = text_bytes(wait->name),
 	                          .token = wait->ticket,
-	                          .ttl = wait->queued ? wait->ttl : wait->queue_ttl,
+	                          .ttl = has_own_ttl ? wait->ttl : wait->queue_ttl,
 	                          .holders = wait->holders > 1 ? wait->holders : 0,
 	                          .kept = wait->kept,
 	                          .if_version = wait->no_wait ? 0 : NO_VERSION};
@@ -317,6 +318,8 @@ static bool take_ticket(struct client *client, const json_t *args, struct comman
 	if (status == 0 && !node_id_parse(ticket, &command->token))
 		status = error_set(&error, -EINVAL,
 		                   "'ticket' must be the 16 hex digits that came with the lock");
+	if (status == 0 && command->kind == COMMAND_LOCK_RENEW)
+		status = args_ttl(args, 0, LOCK_TTL_MAX, &command->ttl, &error);
 	if (status < 0) {
 		client_invalid(client, status, &error);
 		return false;

@@ -9,6 +9,7 @@
 		.summary = "restart the TTL of a lock",
 		.arguments = {{.word = "NAME", .key = "name"}},
 		.api_only = {API_REQUIRED("ticket", TYPE_TEXT, "the ticket that was returned when the lock was acquired"),
+			     API_NUMBER("ttl_ms", "the TTL that was returned with the ticket; the renewal fails if the cluster has a shorter one"),
 			     API_TEXT("check", "renew it only while this health check passes")},
 		.route = {"PUT", "/v1/locks/{name}", "renewLock"}, .result = "Renewed",
 	},

@@ -103,6 +103,8 @@ def locks(api):
     grant = api.call("POST", "/v1/locks/job", {"ttl_ms": 600000})
     ticket = {"ticket": grant["ticket"]}
     expect(api.call("PUT", "/v1/locks/job", ticket)["fence"] == grant["fence"], "a renewal keeps the fence")
+    api.call("PUT", "/v1/locks/job", ticket | {"ttl_ms": 600000})
+    api.fails(410, "lock_lost", "PUT", "/v1/locks/job", ticket | {"ttl_ms": 600001}, says="shorter TTL")
     sent = time.monotonic()
     waiters = [api.send("POST", "/v1/locks/job?ttl_ms=3600000") for _ in range(32)]
     wait_for(lambda: len(api.call("GET", "/v1/locks")[0]["waiters"]) == 32, "all wait")
