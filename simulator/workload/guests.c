@@ -247,8 +247,6 @@ static void tell_state(struct world *w, struct machine *m, const struct now *now
 		guest_publish(w, m, FACT_KEY_HOST, value, host_fact_encode(&host, value, sizeof(value)));
 	if (m->state != MACHINE_UP)
 		return;
-	m->guest.has_told = true;
-	memcpy(m->guest.told, state, sizeof(state));
 	page.count = 0;
 	for (uint32_t guest = 0; guest < GUESTS_MAX; guest++) {
 		if (m->guest.defined >> guest & 1)
@@ -256,8 +254,11 @@ static void tell_state(struct world *w, struct machine *m, const struct now *now
 	}
 	struct vm_head head = {.state = INVENTORY_SEEN, .page_count = 1, .vm_count = page.count, .describes = w->operations.guests.describes};
 	guest_publish(w, m, FACT_KEY_VM "/0", value, vm_page_encode(&page, &scratch, value, sizeof(value)));
-	if (m->state == MACHINE_UP)
-		guest_publish(w, m, FACT_KEY_VM, value, vm_head_encode(&head, value, sizeof(value)));
+	if (m->state != MACHINE_UP)
+		return; /* A daemon that was paused here sends the whole report at its next look. */
+	m->guest.has_told = true;
+	memcpy(m->guest.told, state, sizeof(state));
+	guest_publish(w, m, FACT_KEY_VM, value, vm_head_encode(&head, value, sizeof(value)));
 }
 
 /* Returns whether there were any. */
