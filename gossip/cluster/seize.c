@@ -253,7 +253,8 @@ static const char *unfit(const struct gossip *g)
 	if (!life_member(g) || g->life.stop_asked)
 		return "this node is not a running member of a cluster";
 	if (g->durable.role == ROLE_WITNESS)
-		return "this node is a witness, which is never master: seize on another member";
+		return "this node is a witness, which is never master: seize on another member. "
+		       "If no other has a ledger, run 'essaim cluster backup' here and restore that";
 	if (g->seize.phase != SEIZE_IDLE)
 		return "this node is already seizing the cluster";
 	if (g->log.applied == 0)

@@ -52,7 +52,7 @@ void way_back_check(struct world *w)
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
 		struct status_view status;
 		has_master |= operators_status(w, m, &status) && status.self_master;
-		if (is_to_erase(w, m))
+		if (is_to_erase(w, m) && m != administrator_last_ledger(w))
 			check_erasure(w, m);
 		if (!administrator_gives_up(w, m) &&
 		    (m->state != MACHINE_UP || status.rolled_back ||

@@ -31,8 +31,8 @@ static void take_backup(struct world *w, const struct machine *m)
 	struct status_view status;
 	struct setting_view setting;
 	struct kv_view row;
-	if (b->head.kind == INPUT_RESTORE || !operators_status(w, m, &status) ||
-	    status.applied == 0)
+	operators_status(w, m, &status);
+	if (b->head.kind == INPUT_RESTORE || status.applied == 0)
 		return;
 	b->head = (struct input){.kind = INPUT_RESTORE,
 	                         .restore = {.step = RESTORE_BEGIN,
@@ -50,24 +50,41 @@ static void take_backup(struct world *w, const struct machine *m)
 	}
 }
 
+static void reset_all(struct world *w, struct machine *restorer)
+{
+	struct backups *b = &w->backups;
+	b->restorer = restorer;
+	w->copies.rollbacks++;
+	w->faults.changed_at = w->now;
+	observe_disturbed(w);
+	for (uint32_t i = 0; i < w->count; i++) {
+		operators_reinstall(w, &w->machines[i]);
+		w->machines[i].outcome_known = false; /* Otherwise its first join counts as done. */
+	}
+	b->head.restore.name = b->restorer->called;
+	for (uint32_t i = 0; i < w->count; i++)
+		machine_start(w, &w->machines[i]);
+}
+
 void backups_fault(struct world *w, struct fault *f, bool begins)
 {
 	struct backups *b = &w->backups;
-	if (begins)
+	struct status_view status;
+	if (begins && operators_status(w, &w->machines[f->node], &status))
 		take_backup(w, &w->machines[f->node]);
 	if (begins || b->head.kind != INPUT_RESTORE || b->restorer != NULL ||
 	    w->count > ERRANDS_MAX)
 		return;
-	b->restorer = &w->machines[f->group % w->count];
-	w->copies.rollbacks++;
-	w->faults.changed_at = w->now;
-	observe_disturbed(w);
-	for (uint32_t i = 0; i < w->count; i++)
-		operators_reinstall(w, &w->machines[i]);
-	b->head.restore.name = b->restorer->called;
-	for (uint32_t i = 0; i < w->count; i++)
-		machine_start(w, &w->machines[i]);
+	reset_all(w, &w->machines[f->group % w->count]);
 	restores_look_later(w);
+}
+
+void backups_restore_from(struct world *w, const struct machine *source)
+{
+	if (w->backups.restorer != NULL || w->count > ERRANDS_MAX)
+		return;
+	take_backup(w, source);
+	reset_all(w, &w->machines[0]);
 }
 
 static void restore(struct world *w, struct machine *m)

@@ -22,6 +22,8 @@ struct backups {
 };
 
 void backups_fault(struct world *w, struct fault *f, bool begins);
+/* Takes a backup on that running node now, and resets every host in order to restore it. */
+void backups_restore_from(struct world *w, const struct machine *source);
 /* Repeats the restore if a crash has undone it, and then lets the others join. */
 void backups_due(struct world *w);
 void backups_finish(struct backups *b);

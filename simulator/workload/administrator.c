@@ -200,6 +200,35 @@ static void follow_advice(struct world *w, struct machine *m)
 		seize(w);
 }
 
+const struct machine *administrator_last_ledger(const struct world *w)
+{
+	const struct machine *last = NULL;
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		struct status_view status;
+		if (!operators_may_return(m))
+			continue;
+		if (m->state != MACHINE_UP)
+			return NULL;
+		bool member = operators_status(w, m, &status);
+		if (member && status.applied == 0)
+			continue;
+		if (member ? operators_role(w, m->index) != ROLE_WITNESS
+		           : status.standing != STANDING_ROLLED_BACK)
+			return NULL;
+		if (last == NULL || member)
+			last = m;
+	}
+	return last;
+}
+
+/* A member without a ledger first gets the time to fetch one from a witness. */
+static void restore_last_ledger(struct world *w)
+{
+	const struct machine *last = administrator_last_ledger(w);
+	if (last != NULL && w->now - w->faults.changed_at > ADVISE_AGAIN)
+		backups_restore_from(w, last);
+}
+
 /* The daemon reopens its store, or systemd starts it again. */
 static bool starts_again(const struct machine *m)
 {
@@ -211,8 +240,12 @@ void administrator_due(struct world *w)
 	const struct machine *twin = &w->machines[w->count];
 	look_later(w);
 	way_back_check(w);
-	if (way_back_all_answer(w))
+	if (way_back_all_answer(w)) {
 		stranded_repair(w, w->faults.changed_at);
+		restore_last_ledger(w);
+	}
+	if (w->backups.restorer != NULL && !faults_on(&w->faults, FAULT_BACKUP))
+		backups_due(w);
 	for (struct machine *m = w->machines; m <= twin; m++) {
 		if (starts_again(m) && operators_may_return(m))
 			machine_start(w, m);

@@ -31,6 +31,11 @@ void administrator_remove(struct world *w, const struct machine *gone);
 enum remedy administrator_advice(const struct world *w, const struct machine *m);
 /* The node has left, was removed, is dead for good or is advised to reset. */
 bool administrator_gives_up(const struct world *w, const struct machine *m);
+/*
+ * If only a witness or an outdated node has a ledger, nobody can seize the cluster. The advice is
+ * then to take a backup on that node and restore it. Returns that node, or else NULL.
+ */
+const struct machine *administrator_last_ledger(const struct world *w);
 bool administrator_has_repaired(const struct world *w, const struct machine *m);
 
 #endif

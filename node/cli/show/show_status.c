@@ -31,7 +31,8 @@ static const struct {
      "rejoin"},
     {"outdated",
      "this node's data folder is older than the other members, so it takes no part in the cluster; to bring it back: "
-     "essaim node reset, then essaim join with a token from 'essaim node replace' on a member"},
+     "essaim node reset, then essaim join with a token from 'essaim node replace' on a member. "
+     "If no member has a ledger, first run 'essaim cluster backup' here, and restore that"},
     {"stopped", "this daemon is stopping"},
 };
 

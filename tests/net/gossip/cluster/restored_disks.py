@@ -73,6 +73,31 @@ def founder(clusters: Any) -> None:
     c.put(2, "later", "3")
 
 
+@case("disks: the last ledger is restored from a witness or an outdated founder", lasts=30)
+def last_ledger(clusters: Any) -> None:
+    c = new(clusters, 4, profile="lan").start()
+    c.essaim(1, "init", "n1")
+    c.put(1, "key", "before the copy")
+    copy = copy_while_running(c[1])
+    c.join(2, 1, c.token(1, role="witness"), role="witness")
+    wait_for(lambda: c.essaim(2, "node", "show", "n1").get("clock"), "probes of n1")
+    c.put(1, "key", "after the copy")
+    c.wait_caught_up(2)
+    c[1].kill()
+    restore(c[1], copy)
+    c[1].process = c[1].spawn()
+    wait_idle(c[1], "outdated")
+    advice = c.essaim(1, "status", as_json=False, check=False)
+    expect("cluster backup" in advice.stdout + advice.stderr, advice)
+    c.refused(2, "master", "seize", "--confirm", "n1", says=("cluster backup",))
+    for old, blank, value in ((1, 3, "before the copy"), (2, 4, "after the copy")):
+        backup = f"{c[old].data}.backup"
+        c.essaim(old, "cluster", "backup", backup)
+        c[old].kill()
+        c.essaim(blank, "cluster", "restore", backup, "--yes")
+        expect(c.get(blank, "key")["value"] == value, f"the ledger of n{old} is restored")
+
+
 @case("disks: a node whose ledger differs from the majority's stops, keeps its store and rejoins", lasts=30)
 def diverged(clusters: Any) -> None:
     c = new(clusters, 3, profile="lan").start().form()
