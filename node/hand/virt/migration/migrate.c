@@ -28,12 +28,20 @@ static int outcome(int result)
 	return result < 0 ? virt_fail(VIRT_FAILED, "%s", virGetLastErrorMessage()) : VIRT_DONE;
 }
 
+/* "In shutdown" does not tell whether the guest has run, and lasts only until QEMU has exited. */
 static int read_state(struct guest *r)
 {
 	r->state = VIR_DOMAIN_SHUTOFF;
 	r->reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
-	return r->domain == NULL ? VIRT_DONE
-	                         : outcome(virDomainGetState(r->domain, &r->state, &r->reason, 0));
+	for (int i = 0; r->domain != NULL; i++) {
+		int code = outcome(virDomainGetState(r->domain, &r->state, &r->reason, 0));
+		if (code != VIRT_DONE || r->state != VIR_DOMAIN_SHUTDOWN)
+			return code;
+		if (i == POLLS)
+			return virt_fail(VIRT_FAILED, "libvirt is still stopping the guest");
+		usleep(POLL_MICROSECONDS);
+	}
+	return VIRT_DONE;
 }
 
 /* ---- the source ---- */

@@ -11,6 +11,7 @@ import counter
 import daemon
 from case import Skip, case
 from cluster import expect, wait_for
+from migration import TO_N2, kill_libvirt, rolled_back
 from migration_site import FOLDER, Site
 from vm_needs import xml_file
 from vms import die, essaim, row_of
@@ -24,15 +25,19 @@ shift 2; exec chroot "$root" "$@"
 """
 
 
+def start_other_libvirt(s: Site) -> None:
+    root = os.environ["ESSAIM_OTHER_ROOT"]
+    s.h[2].start_libvirt(["unshare", "-m", "sh", "-c", ENTER, "sh", root, s.c.folder, daemon.BUILD])
+
+
 def two_releases(clusters: list[Any]) -> Site:
-    root = os.environ.get("ESSAIM_OTHER_ROOT")
-    if not root:
+    if not os.environ.get("ESSAIM_OTHER_ROOT"):
         raise Skip("ESSAIM_OTHER_ROOT does not name a root of another Debian release")
     s = Site(clusters)
     h = s.h
     s.lead(3)
     h[2].stop_libvirt()
-    h[2].start_libvirt(["unshare", "-m", "sh", "-c", ENTER, "sh", root, s.c.folder, daemon.BUILD])
+    start_other_libvirt(s)
     expect(h[1].virsh("version", "--daemon").stdout != h[2].virsh("version", "--daemon").stdout, "the releases differ")
     for node in (1, 2):
         s.add_bridge(node, "br0")
@@ -112,6 +117,19 @@ def fails_over(clusters: list[Any]) -> None:
         for name in names:
             counts_on(s, name, heir, boots + 1)
         s.c[dead].start()
+
+
+@case("migration: a restart of the other release's libvirtd rolls a migration back", lasts=60, long=True)
+def target_restarts(clusters: list[Any]) -> None:
+    """libvirt 11 shows the incomplete guest as "in shutdown" for a moment after it has started again."""
+    s = two_releases(clusters)
+    s.create(FOLDER, ballast_mib=48)
+    for _ in range(5):
+        wait_for(lambda: s.c.essaim(3, *TO_N2, "--dry-run", check=False).returncode == 0, "it can move", 90, 1)
+        number = s.begin(2)
+        kill_libvirt(s, 2)
+        start_other_libvirt(s)
+        rolled_back(s, number, "stays on the source")
 
 
 @case("migration: a thin disk stays thin between two Debian releases", lasts=40, long=True)
