@@ -237,9 +237,10 @@ static void tell_state(struct world *w, struct machine *m, const struct now *now
 	static struct vm_page page;
 	uint8_t value[512 * GUESTS_MAX];
 	struct arena scratch = {memory, sizeof(memory), 0};
-	const uint64_t state[3] = {m->guest.defined | (uint64_t)(m->guest.runs | m->guest.superseded) << GUESTS_MAX,
+	const uint64_t state[4] = {m->guest.defined | (uint64_t)(m->guest.runs | m->guest.superseded) << GUESTS_MAX,
 	                           m->guest.paused | (uint64_t)m->guest.failed << GUESTS_MAX,
-	                           m->guest.renamed | (uint64_t)m->guest.received << GUESTS_MAX};
+	                           m->guest.renamed | (uint64_t)m->guest.received << GUESTS_MAX,
+	                           w->operations.guests.describes}; /* It is set after the first reports. */
 	if ((m->guest.has_told && memcmp(m->guest.told, state, sizeof(state)) == 0) || !gossip_key(m->core, m->id))
 		return; /* who does not see yet that it is a member, as after a rekey, has no facts */
 	const struct host_fact host = {.memory_mib = w->operations.guests.named ? GUESTS_MAX : HOST_MEMORY_MIB};

@@ -88,7 +88,7 @@ struct guest {
 	/* its daemon; instants are in boot time */
 	struct ha *ha;
 	bool has_told;
-	uint64_t told[3]; /* the state that its facts tell */
+	uint64_t told[4]; /* the state that its facts tell */
 	instant user_at, boot_at, return_at, carry_at;
 	uint64_t carried; /* coupling_carries */
 };
