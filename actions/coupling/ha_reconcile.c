@@ -318,8 +318,8 @@ static void start(struct ha *ha, const struct engine_view *view, struct ha_task 
 static void pace(struct ha *ha, const struct ha_task *task)
 {
 	struct ha_attempt *attempt = attempt_find(&ha->reconciler, &task->uuid);
-	if (attempt != NULL && attempt->count >= QUICK_ATTEMPTS &&
-	    ha_operation_on(ha, &task->uuid) != NULL)
+	const struct ha_operation *open = ha_operation_on(ha, &task->uuid);
+	if (attempt != NULL && attempt->count >= QUICK_ATTEMPTS && open != NULL && open->starts)
 		attempt->again_at = attempt->last_at + RETRY_SLOWLY;
 }
 
