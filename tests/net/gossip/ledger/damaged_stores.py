@@ -56,6 +56,8 @@ def not_copied(clusters: Any) -> None:
     obstacle.mkdir()
     damage(c, i)
     c.found(1, "LEDGER_DIFFERS", c[i].name)
+    wait_idle(c[i], "diverged")
+    wait_for(lambda: "intact ledger" not in c.refused(i, "node", "rejoin"), "a member has called it", step=0.5)
     c.refused(i, "node", "rejoin", says=("could not be copied",))
     time.sleep(40)
     obstacle.rmdir()
