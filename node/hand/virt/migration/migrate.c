@@ -28,17 +28,18 @@ static int outcome(int result)
 	return result < 0 ? virt_fail(VIRT_FAILED, "%s", virGetLastErrorMessage()) : VIRT_DONE;
 }
 
-/* "In shutdown" does not tell whether the guest has run, and lasts only until QEMU has exited. */
+/*
+ * "In shutdown" does not tell whether the guest has run, and lasts only until QEMU has exited.
+ * A QEMU that hangs in that state counts as running.
+ */
 static int read_state(struct guest *r)
 {
 	r->state = VIR_DOMAIN_SHUTOFF;
 	r->reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
 	for (int i = 0; r->domain != NULL; i++) {
 		int code = outcome(virDomainGetState(r->domain, &r->state, &r->reason, 0));
-		if (code != VIRT_DONE || r->state != VIR_DOMAIN_SHUTDOWN)
+		if (code != VIRT_DONE || r->state != VIR_DOMAIN_SHUTDOWN || i == POLLS)
 			return code;
-		if (i == POLLS)
-			return virt_fail(VIRT_FAILED, "libvirt is still stopping the guest");
 		usleep(POLL_MICROSECONDS);
 	}
 	return VIRT_DONE;
