@@ -31,7 +31,8 @@ static const char *lacks(const struct status_view *status, enum command_need nee
 	if (status->other_host)
 		return "this host's DMI UUID or machine ID has changed, so the node may be a copy; see 'essaim status'";
 	if (standing == STANDING_ROLLED_BACK)
-		return "this node's data folder is older than the other members: reset it, then let it join";
+		return "this node's data folder is older than the other members: reset it, then let it join. "
+		       "If no member has a ledger, first run 'essaim cluster backup' here, and restore that";
 	if (standing == STANDING_COPY)
 		return "this node runs on a copy of a member's data folder: reset it, then let it join";
 	if (standing == STANDING_REMOVED)

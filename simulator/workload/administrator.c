@@ -203,6 +203,9 @@ static void follow_advice(struct world *w, struct machine *m)
 const struct machine *administrator_last_ledger(const struct world *w)
 {
 	const struct machine *last = NULL;
+	/* Nothing else excuses a member without a ledger. */
+	if (!faults_on(&w->faults, FAULT_STAYS_FULL))
+		return NULL;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
 		struct status_view status;
 		if (!operators_may_return(m))

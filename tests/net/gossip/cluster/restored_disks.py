@@ -89,6 +89,7 @@ def last_ledger(clusters: Any) -> None:
     wait_idle(c[1], "outdated")
     advice = c.essaim(1, "status", as_json=False, check=False)
     expect("cluster backup" in advice.stdout + advice.stderr, advice)
+    c.refused(1, "kv", "put", "key", "x", says=("cluster backup",))
     c.refused(2, "master", "seize", "--confirm", "n1", says=("cluster backup",))
     for old, blank, value in ((1, 3, "before the copy"), (2, 4, "after the copy")):
         backup = f"{c[old].data}.backup"
