@@ -8,14 +8,16 @@
 
 #include "node/hand/backup/backup.h"
 
+struct saved_range {
+	uint64_t offset, size, in_tar;
+};
+
 struct saved_disk {
 	const char *target;
 	uint64_t size_bytes;
 	int fd; /* of the tar, or of the folder with its pieces */
 	/* The parts of the disk that the tar has, in order. NULL in PIECES_FORMAT. */
-	struct saved_range {
-		uint64_t offset, size, in_tar;
-	} * ranges;
+	struct saved_range *ranges;
 	size_t range_count;
 	struct written_piece **written; /* for each PIECE_BYTES; NULL before the first write */
 };

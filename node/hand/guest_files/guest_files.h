@@ -36,11 +36,13 @@ struct file_info {
 	const char *unreadable; /* why its contents cannot be had, or NULL */
 };
 
+struct folder_entry {
+	char *name;
+	uint64_t id;
+};
+
 struct folder {
-	struct folder_entry {
-		char *name;
-		uint64_t id;
-	} * entries;
+	struct folder_entry *entries;
 	size_t count, room;
 };
 
