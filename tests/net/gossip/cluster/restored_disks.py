@@ -45,6 +45,12 @@ def wait_idle(node: Any, standing: str) -> None:
     wait_standing(node, standing)
 
 
+def restore_founder(c: Any, copy: str) -> None:
+    restore(c[1], copy)
+    c[1].process = c[1].spawn()
+    wait_idle(c[1], "outdated")
+
+
 def make_master(c: Any, i: int) -> None:
     """A loaded machine may lose the lease during a hand-over."""
     def transferred() -> bool:
@@ -66,9 +72,7 @@ def founder(clusters: Any) -> None:
     wait_for(lambda: all(c.essaim(i, "node", "show", "n1").get("clock") for i in (2, 3)), "probes of n1")
     c[1].kill()
     c.put(2, "later", "2")
-    restore(c[1], copy)
-    c[1].process = c[1].spawn()
-    wait_idle(c[1], "outdated")
+    restore_founder(c, copy)
     c.refused(1, "kv", "put", "split", "1")
     c.put(2, "later", "3")
 
@@ -84,9 +88,7 @@ def last_ledger(clusters: Any) -> None:
     c.put(1, "key", "after the copy")
     c.wait_caught_up(2)
     c[1].kill()
-    restore(c[1], copy)
-    c[1].process = c[1].spawn()
-    wait_idle(c[1], "outdated")
+    restore_founder(c, copy)
     advice = c.essaim(1, "status", as_json=False, check=False)
     expect("cluster backup" in advice.stdout + advice.stderr, advice)
     c.refused(1, "kv", "put", "key", "x", says=("cluster backup",))
