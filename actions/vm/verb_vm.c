@@ -122,6 +122,21 @@ void vm_add_former_hosts(const struct engine_view *view, const struct vm_row *ro
 	vm_walk(view, add_former_host, &(struct leftovers){view, row, plan});
 }
 
+static bool name_silent_host(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	const struct leftovers *l = context;
+	char text[NAME_MAX_SIZE + 80];
+	say(text, sizeof text, "leave its old definition on %s, which does not answer", node->name);
+	if (node->state == UNREACHABLE && vm_uuid_equal(&vm->uuid, &l->row->uuid))
+		say_more(l->plan->told, sizeof l->plan->told, text);
+	return false;
+}
+
+void vm_name_silent_hosts(const struct engine_view *view, const struct vm_row *row, struct operation_plan *plan)
+{
+	vm_walk(view, name_silent_host, &(struct leftovers){view, row, plan});
+}
+
 static int plan_undefine(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
@@ -143,6 +158,7 @@ static int plan_undefine(const struct plan_context *context, struct operation_pl
 		out->target_count = 1;
 	if (out->target_count > 1)
 		say_more(out->told, sizeof out->told, "remove its definition from its former hosts");
+	vm_name_silent_hosts(context->view, place.row, out);
 	return 0;
 }
 

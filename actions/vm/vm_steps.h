@@ -107,6 +107,8 @@ JUDGE(vm_runs_again);
 
 /* Adds the targets for VM_FORGET_ON(1) to (3). */
 void vm_add_former_hosts(const struct engine_view *view, const struct vm_row *row, struct operation_plan *plan);
+/* Adds to the plan's text each unreachable host that keeps a definition of the guest. */
+void vm_name_silent_hosts(const struct engine_view *view, const struct vm_row *row, struct operation_plan *plan);
 /* The row of one that was defined by the operation's own definition: verb_vm.c. */
 bool vm_defined_rows(const struct step_context *context, enum operation_state state, struct verb_changes *out,
                      struct step_why *why);

@@ -169,17 +169,6 @@ static int choose(struct deletion *d, struct step_why *why)
 	return r == -EBUSY ? -ETXTBSY : r; /* released with the error code `failed` */
 }
 
-static bool name_silent_holder(void *told, const struct engine_member *node,
-                               const struct vm_seen *vm)
-{
-	char uuid[VM_UUID_TEXT], text[NAME_MAX_SIZE + 80];
-	vm_uuid_text(&vm->uuid, uuid);
-	say(text, sizeof text, "leave its old definition on %s, which does not answer", node->name);
-	if (node->state == UNREACHABLE && strcmp(uuid, list.owner) == 0)
-		say_more(told, OPERATION_TEXT_MAX + 1, text);
-	return false;
-}
-
 static void describe_plan(const struct deletion *d, struct operation_plan *out)
 {
 	const char *goes = d->goes.text, *stays = d->stays.text;
@@ -187,7 +176,7 @@ static void describe_plan(const struct deletion *d, struct operation_plan *out)
 	    d->place.node.name, goes[0] != '\0' ? " with " : "", goes,
 	    goes[0] != '\0' ? ", which can be recovered until they expire" : "",
 	    stays[0] != '\0' ? "; leave " : "", stays);
-	vm_walk(d->context->view, name_silent_holder, out->told);
+	vm_name_silent_hosts(d->context->view, d->place.row, out);
 	snapshots_say_staying(d->context->view, list.owner, out->told);
 }
 

@@ -140,9 +140,11 @@ def undefined_everywhere(clusters: list[Any]) -> None:
     lead(h, 3)
     lose(h, 1)
     shows(h, 3, "web", node="n2", state="running")
-    h.c.network.heal()
-    h.become(3, "web", {"n1": "off", "n2": "running"})
     essaim(h, 3, "stop", "web")
+    plan = h.c.essaim(3, "vm", "undefine", "web", "--dry-run", as_json=False)
+    expect("leave its old definition on n1" in plan, f"the plan names the silent host: {plan}")
+    h.c.network.heal()
+    h.c.wait_whole()  # `vm list` shows the guest as off on n1 even before n1 answers again.
     essaim(h, 3, "undefine", "web")
     expect([h[node].virsh("list", "--all", "--name").stdout.split() for node in (1, 2)] == [[], []], "no host has it")
 
