@@ -421,6 +421,8 @@ static void tick_all(struct gossip *g)
 		host_tick(g);
 		rejoin_tick(g);
 		turnover_tick(g);
+	} else {
+		route_tick(g);
 	}
 	life_tick(g);
 }
@@ -467,7 +469,7 @@ struct effects gossip_step(struct gossip *g, const struct now *now, const struct
 
 instant gossip_deadline(const struct gossip *g)
 {
-	instant at = life_deadline(g);
+	instant at = instant_min(life_deadline(g), route_deadline(g));
 	if (!life_member(g))
 		return at;
 	at = instant_min(at, membership_deadline(g));
@@ -479,8 +481,7 @@ instant gossip_deadline(const struct gossip *g)
 	at = instant_min(at, ledger_deadline(g));
 	at = instant_min(at, level_deadline(g));
 	at = instant_min(at, relays_deadline(g));
-	at = instant_min(at, permits_deadline(g));
-	return instant_min(at, route_deadline(g));
+	return instant_min(at, permits_deadline(g));
 }
 
 /* ---- views ---- */

@@ -483,6 +483,7 @@ void route_rekeyed(struct gossip *g)
 	}
 }
 
+/* A node that is no member at present sends nothing, but its requests still time out. */
 void route_tick(struct gossip *g)
 {
 	struct route *r = &g->route;
@@ -499,7 +500,7 @@ void route_tick(struct gossip *g)
 		             p->kind != COMMAND_MASTER_TRANSFER; /* the old one is about to answer */
 		if (g->now.boot >= p->deadline || (p->refused && g->now.boot >= p->resend_at))
 			give_up(g, p);
-		else if (g->now.boot >= p->resend_at || moved)
+		else if (life_member(g) && (g->now.boot >= p->resend_at || moved))
 			send_pending(g, p);
 	}
 }
@@ -513,7 +514,9 @@ instant route_deadline(const struct gossip *g)
 		if (!p->used)
 			continue;
 		left--;
-		at = instant_min(at, instant_min(p->deadline, p->resend_at));
+		at = instant_min(at, p->deadline);
+		if (life_member(g) || p->refused)
+			at = instant_min(at, p->resend_at);
 	}
 	return at;
 }
