@@ -132,7 +132,8 @@ bool observe_founds(struct world *w, const struct machine *m, const struct now *
 
 static void require_decision(struct world *w, enum linear_verdict verdict, uint32_t place, uint32_t key)
 {
-	if (verdict != LINEAR_UNDECIDED)
+	/* A history that forked after a restore of voters need not have an order (violation.c). */
+	if (verdict != LINEAR_UNDECIDED || w->observe.violations.forked)
 		return;
 	w->observe.undecided++;
 	world_violation(w, "linear", "row %u: no order of its operations in generation %u was found in %d steps",

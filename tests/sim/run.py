@@ -35,7 +35,8 @@ def stored(binary, path):
             runs = [subprocess.run([binary, "run", "--faults", str(path.with_name("faults") / name)],
                                    capture_output=True, text=True) for _ in range(2)]
             hashes = {json.loads(done.stdout)["trace_hash"] for done in runs if done.stdout.strip()}
-            wrong = next((done.stdout + done.stderr for done in runs if done.returncode), None)
+            wrong = next((done.stdout + done.stderr for done in runs
+                          if done.returncode or json.loads(done.stdout)["undecided_histories"]), None)
             yield f"{name} ({why})", wrong or (None if len(hashes) == 1 else f"two runs differ: {hashes}")
             continue
         nodes, duration, seed, why = line.split(maxsplit=3)
