@@ -666,6 +666,7 @@ bool membership_view_at(const struct gossip *g, const struct now *now, uint32_t 
 	out->since = now->boot - m->since;
 	out->heard_ago = m->ever_heard ? now->boot - m->heard : -1;
 	out->stopped = m->session.parted;
+	out->identified = m->session.salt_known;
 	out->exited = m->session.exited;
 	out->differs = m->session.differs || m->session.diverged;
 	out->commit = m->commit;

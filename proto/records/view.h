@@ -76,6 +76,7 @@ struct member_view {
 	uint32_t wire_min, wire_max; /* as last heard */
 	bool stopped; /* its daemon announced an orderly stop or sent its exit notice, and has not been heard since */
 	bool exited; /* its exit notice has arrived; after a crash, no farewell precedes it */
+	bool identified; /* A packet of this start has arrived, so a copy with the same incarnation number is recognized. */
 	bool differs; /* Its ledger differs from this node's at the same index. */
 	bool cloned; /* another process spoke under its key, the last time: */
 	struct address clone_address;

@@ -30,6 +30,20 @@ static bool all_know(struct world *w)
 	return present > w->copies.incarnation;
 }
 
+/* A member that has heard the original only over a stream takes the first packet for the original's. */
+static bool all_can_tell_a_clone(struct world *w)
+{
+	const struct machine *of = &w->machines[w->copies.of];
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		struct member_view view;
+		struct now now = machine_now(w, m);
+		if (m != of && m->state == MACHINE_UP &&
+		    gossip_member(m->core, &now, of->id, &view) && !view.identified)
+			return false;
+	}
+	return true;
+}
+
 static void forget(struct world *w)
 {
 	if (!w->copies.held)
@@ -153,7 +167,7 @@ void copies_due(struct world *w)
 		supervise(w);
 	if (!c->held || w->now >= c->until)
 		return;
-	if (!all_know(w)) {
+	if (!all_know(w) || !all_can_tell_a_clone(w)) {
 		ask_later(w);
 		return;
 	}
