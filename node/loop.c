@@ -293,7 +293,9 @@ static void stay_idle(struct body *b)
 		journal_say(LEVEL_error, "this node %s: it does nothing until 'essaim node rejoin'", gone);
 	else if (!status.other_host) /* The core has said what to do. */
 		journal_say(LEVEL_error,
-		            "this node %s: it does nothing until 'essaim node reset' has wiped its state", gone);
+		            "this node %s: it does nothing until 'essaim node reset' has wiped its state%s", gone,
+		            status.standing == STANDING_ROLLED_BACK
+		                ? ". If no member has a ledger, first run 'essaim cluster backup' here, and restore that" : "");
 }
 
 void loop_run(struct body *b)

@@ -49,6 +49,7 @@ def restore_founder(c: Any, copy: str) -> None:
     restore(c[1], copy)
     c[1].process = c[1].spawn()
     wait_idle(c[1], "outdated")
+    expect("first run 'essaim cluster backup'" in c[1].tail(), "its log does not advise only a reset")
 
 
 def make_master(c: Any, i: int) -> None:
