@@ -253,7 +253,7 @@ const char *generation_seize(struct gossip *g, uint64_t attempt, const node_id *
 	r.dead_count = dead_count;
 	r.followed = list + dead_count;
 	r.followed_count = followed_count;
-	g->standing = STANDING_STARTING; /* nothing is sent or answered from here on */
+	g->standing = STANDING_STARTING; /* from here on, only requests that time out are answered */
 	g->log.commit = g->log.last;
 	ledger_catch_up(g);
 	found(g, &r);

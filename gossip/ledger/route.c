@@ -404,7 +404,7 @@ static void give_up(struct gossip *g, struct pending *p)
 	if (p->refused)
 		answer_code(g, p, ANSWER_UNKNOWN,
 		            "the master refused the write, but a delayed copy of the request may still be applied");
-	else if (waits_for_voters(p))
+	else if (waits_for_voters(p) && life_member(g))
 		say_waits(g, p);
 	else if (p->may_commit && !WEAKENED(g, WEAK_P6_UNKNOWN))
 		answer_code(g, p, ANSWER_UNKNOWN,
@@ -483,7 +483,7 @@ void route_rekeyed(struct gossip *g)
 	}
 }
 
-/* A node that is no member at present sends nothing, but its requests still time out. */
+/* A node that is no member at present repeats no request, but its requests still time out. */
 void route_tick(struct gossip *g)
 {
 	struct route *r = &g->route;
