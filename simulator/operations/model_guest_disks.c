@@ -301,6 +301,8 @@ static bool answer(struct host *h, const struct host_question *question, char *o
 		describe(h->world, host->definitions[ORIGINAL], out, size);
 	else if (equal(words[0], "identify") && file != NULL)
 		say(out, size, "%c %c", file->data, file->data);
+	else if (equal(words[0], "missing-file"))
+		say(out, size, "%s", file != NULL ? "no" : "is missing");
 	else if (equal(words[0], "users") ? strstr(host->definitions[ORIGINAL], words[1]) != NULL
 	                                  : equal(words[0], "other-users") &&
 	                                        is(h->world, "used") && equal(words[3], SYSTEM))

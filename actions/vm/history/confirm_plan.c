@@ -12,6 +12,7 @@
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/history/kept_stand_in.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/vm_preflight.h"
 #include "proto/text/text.h"
@@ -207,7 +208,8 @@ static bool dry_run_misses_file(const struct plan_context *context, const char *
 	if (vm_ask_in_dry_run(context, question, &answer, reason) != 0 || answer.size == 0 ||
 	    bytes_are(answer, "no"))
 		return false;
-	verdict_why(reason, STEP_FAILED, "%s cannot be read: it is empty", path);
+	verdict_why(reason, STEP_FAILED, "%s " KEPT_IS_UNREADABLE "%s", path,
+	            bytes_are(answer, KEPT_IS_UNREADABLE) ? "" : ": it is empty");
 	return true;
 }
 

@@ -104,6 +104,14 @@ enum copy_presence volume_check_tag(const struct plan_context *context, node_id 
 	return replaced ? COPY_ABSENT : COPY_PRESENT;
 }
 
+bool file_check_data(const struct plan_context *context, node_id host, const char *path)
+{
+	struct disk_copy disk = {0};
+	disks_describe_source(context->view, host, path, &disk);
+	return disk.from.kind != DISK_FILE ||
+	       ask_host(context, host, &disk.from, 1) == COPY_PRESENT || context->preflight->waits;
+}
+
 static enum copy_presence find_in_pool(const void *plan, node_id host, const struct disk_end *copy)
 {
 	const struct plan_context *context = plan;

@@ -66,6 +66,7 @@ void snapshots_say_staying(const struct engine_view *view, const char *owner,
 
 #define KEPT_EXPECTATION_SIZE (VOLUME_TAG_MAX + 24)
 #define KEPT_IS_ANOTHER "is not the recorded volume, since it lacks the tag"
+#define KEPT_IS_UNREADABLE "cannot be read"
 
 /*
  * For use, not for storing: if one DRBD host has lost its copies, the other becomes both `source`
@@ -112,6 +113,8 @@ void kept_expectation(const struct disk_list *record, uint32_t index,
  */
 enum copy_presence volume_check_tag(const struct plan_context *context, node_id host,
                                     const char *path);
+/* False if the path is a file that is empty or unreadable, or if its host does not answer. */
+bool file_check_data(const struct plan_context *context, node_id host, const char *path);
 /* Refuses a lost or unknown disk of that record. In a real run, the steps do. 0 or -errno. */
 int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
                             const char *path, struct step_why *why);

@@ -116,7 +116,8 @@ static bool host_has(const struct plan_context *context, node_id node, const cha
 	    !vm_host_can_be_asked(context->view, &host))
 		return false;
 	int status = preflight_identify(context, node, path, &answer);
-	return status == -EINPROGRESS || (status == 0 && answer.size > 0);
+	return status == -EINPROGRESS ||
+	       (status == 0 && answer.size > 0 && file_check_data(context, node, path));
 }
 
 struct candidate {
@@ -319,7 +320,8 @@ bool kept_misses_successor(const struct plan_context *context, const struct disk
 			            "%s may be the only copy, because its successor %s. If you "
 			            "do not need it, add --assume-unused%s%s",
 			            path,
-			            lost ? "cannot be found" : "is missing or lacks essaim's tag",
+			            lost ? "cannot be found or read"
+			                 : "is missing or lacks essaim's tag",
 			            of_guest ? "; to go back to it: essaim vm history " : "",
 			            of_guest ? kept->owner : "");
 		return true;

@@ -14,6 +14,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/snapshot.h"
 #include "node/hand/ceph/client.h"
+#include "node/hand/common/image_file.h"
 #include "node/hand/virt/host.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/volume/zfs.h"
@@ -122,7 +123,9 @@ int presence_print_if_missing(const char *path, const char *expected)
 	if (presence == IS_UNKNOWN)
 		return virt_fail(VIRT_FAILED,
 		                 "the storage of %s does not answer, or is not mounted", path);
-	fputs(answers[presence], stdout);
+	bool needs_data = presence == IS_PRESENT && strtoll(expected, NULL, 10) > 0;
+	fputs(needs_data && image_file_fault(path) != NULL ? KEPT_IS_UNREADABLE : answers[presence],
+	      stdout);
 	return VIRT_DONE;
 }
 

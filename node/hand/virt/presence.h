@@ -10,7 +10,7 @@
 /* Reads "EXPECTED PATH", each ended by a NUL, up to an empty one. Prints {"missing": [PATH, ...],
  * "unknown": [PATH, ...]}. Both functions return an enum virt_exit. */
 int presence_print_missing(void);
-/* Prints "no", or what is wrong with it. */
+/* Prints "no", or what is wrong with it. A file that must not be empty is also read. */
 int presence_print_if_missing(const char *path, const char *expected);
 
 #endif

@@ -29,7 +29,7 @@ static void move_disk(const char *volume)
 static void a_detached_volume_must_exist_before_its_old_disk_goes(void **state)
 {
 	FOR_VARIANTS("there renamed by-tag lost forgotten original silent left fails no-storage "
-	             "assumed reverted old-cluster no-source deleted of-volume")
+	             "assumed reverted old-cluster no-source deleted of-volume unreadable")
 	{
 		move_disk("new");
 		list.reverts = is("reverted");
@@ -44,13 +44,14 @@ static void a_detached_volume_must_exist_before_its_old_disk_goes(void **state)
 			list.disks[0].from = (struct disk_end){DISK_DEVICE, .path = NO_SOURCE};
 		update_record();
 		add_volume("srv", "unrelated", A, "other");
-		if (is("there renamed lost original silent left fails"))
+		if (is("there renamed lost original silent left fails unreadable"))
 			add_copy(is("renamed") ? "data" : "new", is("left") ? GONE : B,
 			         is("original") ? "old" : "later");
 		if (is("by-tag no-storage"))
 			add_volume(is("by-tag") ? "srv" : "gone", "new", B, "essaim-7-0");
 		truth[B].missing = is("lost renamed") ? "/srv/new.raw" : NULL;
 		truth[B].cannot_identify = is("fails");
+		truth[B].presence = is("unreadable") ? KEPT_IS_UNREADABLE : NULL;
 		if (is("silent"))
 			silence(B, false);
 		if (is("assumed"))

@@ -15,6 +15,8 @@ from migration_site import FOLDER, Site
 from vm_needs import shown
 from vms import die
 
+UNREADABLE = "/sys/bus/cpu/uevent"  # A regular file with a size, which not even root can read.
+
 
 def create(s: Site, name: str, storage: str, *more: str, node: str = "n1") -> None:
     run(s, "vm", "create", name, "--memory", "16M", "--disk", f"1M@{storage}", "--node", node, *more)
@@ -71,6 +73,11 @@ def lost_copies(clusters: list[Any]) -> None:
     copy = s.file(2, disks(s, "web", 2)[1])
     run(s, "vm", "detach", "web", "vdb")
     run(s, "vm", "confirm", "web", "--dry-run")
+    copy.write_bytes(b"")
+    refused(s, "vm", "confirm", "web", says="may be the only copy")
+    copy.unlink()
+    copy.symlink_to(UNREADABLE)
+    refused(s, "vm", "confirm", "web", says="may be the only copy")
     copy.unlink()
     refused(s, "vm", "confirm", "web", says="may be the only copy")
     old, = s.file(1, FOLDER).glob("web.raw.kept-*")
