@@ -130,6 +130,16 @@ void host_changes_set_forget_after(struct world *w)
 	}
 }
 
+/* A member whose disk has been full since it joined holds the ledger only in memory. */
+static bool stores_only_ledger(const struct world *w, const struct machine *m)
+{
+	for (const struct machine *peer = w->machines; peer < w->machines + w->count; peer++) {
+		if (peer != m && peer->disk.entry_count > 0)
+			return false;
+	}
+	return true;
+}
+
 void host_changes_replace(struct world *w, struct fault *f, bool begins)
 {
 	struct machine *m = &w->machines[f->node];
@@ -137,7 +147,7 @@ void host_changes_replace(struct world *w, struct fault *f, bool begins)
 	if (!begins && m->scrapped)
 		people_join(w, m, false);
 	if (!begins || w->count < 2 || m->id_count > 0 || m->next_waits ||
-	    !operators_status(w, m, &status))
+	    !operators_status(w, m, &status) || stores_only_ledger(w, m))
 		return;
 	w->copies.rollbacks++; /* No other member may leave from now on. */
 	machine_crash(w, m);
