@@ -143,13 +143,18 @@ def flood_throttles_others(web: Web, source: str, header: str) -> bool:
         return b"429" in list(itertools.islice(statuses, 200))
 
 
+def leaves_room(web: Web, host: int, header: str) -> bool:
+    """Two keys share an allowance once in 1,024 times (rate_limit.h), so a second address is tried."""
+    return any(not flood_throttles_others(web, source, header) for source in (f"127.0.0.{host}", f"127.0.1.{host}"))
+
+
 def rates(script: Script, web: Web, client: Client) -> None:
     with contextlib.suppress(PermissionError):  # On a busy machine, the server must still outrun its limit.
         os.setpriority(os.PRIO_PROCESS, web.process.pid, -10)
     flood_throttles_others(web, "127.0.0.3", "Authorization: Bearer t{}")  # New tokens do not raise the rate.
     expect(client.send("GET /missing").status == 404, "another address has its own")
-    expect(not flood_throttles_others(web, "127.0.0.4", "Authorization: Bearer revoked"), "one script leaves room")
-    expect(not flood_throttles_others(web, "127.0.0.5", "Accept: */*"), "also one without a token")
+    expect(leaves_room(web, 4, "Authorization: Bearer revoked"), "one script leaves room")
+    expect(leaves_room(web, 5, "Accept: */*"), "also one without a token")
 
 
 @case("web flow: slow readers stop the writer, departed clients are freed, and idle ones make room", lasts=15)
