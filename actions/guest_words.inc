@@ -42,7 +42,7 @@ WORD("personalize", IMAGE, 2, NONE, CT(0, personalize))
 WORD("import", IMPORT, 3, NONE, CT(0, import))
 
 /* Power */
-WORD("start", STEP, 1, VM(EXISTING | SHOWN, power_start(domain)), CT(EXISTING | SHOWN, start))
+WORD("start", STEP, 1, VM(EXISTING | SHOWN | CEPH_TAGS, power_start(domain)), CT(EXISTING | SHOWN | CEPH_TAGS, start))
 WORD("shutdown", STEP, 1, VM(EXISTING | SHOWN, ask_shutdown(domain)), CT(EXISTING | SHOWN, shut_down))
 WORD("interrupt", STEP, 1, VM(EXISTING | SHOWN, interrupt(domain)), CT(EXISTING | SHOWN, interrupt))
 WORD("stop", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainDestroy(domain))), CT(EXISTING | SHOWN, word_stop))
@@ -54,7 +54,7 @@ WORD("resume", STEP, 1, VM(EXISTING | SHOWN, resume(domain)), CT(EXISTING | SHOW
 /* Checks */
 WORD("observe", STEP | LINE, 1, VM(EXISTING | SHOWN, disks_are_present(domain)), CT(EXISTING | SHOWN, word_observe))
 WORD("check", LINE, 1, VM(EXISTING, virt_check(libvirt, domain)), CT(EXISTING | OBJECTIONS, word_check))
-WORD("accept", STEP, 1, VM(BY_UUID | READS_XML | MORE, virt_admit(libvirt, uuid, xml, words[0])), CT(0, word_admits))
+WORD("accept", STEP, 1, VM(BY_UUID | READS_XML | MORE | CEPH_TAGS, virt_admit(libvirt, uuid, xml, words[0])), CT(CEPH_TAGS, word_admits))
 WORD("admits", LINE, 1, VM(BY_UUID | READS_XML | MORE | OBJECTIONS, virt_admit(libvirt, uuid, xml, words[0])), CT(OBJECTIONS, word_admits))
 WORD("accepts", LINE, 1, VM(BY_UUID | READS_XML | OBJECTIONS, accepts(libvirt, uuid, xml)), CT(OBJECTIONS, word_accepts))
 
@@ -87,7 +87,7 @@ WORD("track", STEP, 3, NONE, CT(EXISTING, word_track))
 
 /* Migration */
 WORD("departs", STEP | LINE, 3, VM(OPTIONAL | MORE | OBJECTIONS, departs(domain, words)), CT(OBJECTIONS, word_departs))
-WORD("receives", STEP | LINE, 3, VM(BY_UUID | MORE | OBJECTIONS, virt_receives(libvirt, uuid, words)), CT(OBJECTIONS, word_receives))
+WORD("receives", STEP | LINE, 3, VM(BY_UUID | MORE | OBJECTIONS | CEPH_TAGS, virt_receives(libvirt, uuid, words)), CT(OBJECTIONS | CEPH_TAGS, word_receives))
 WORD("migrate", MIGRATE, 7, VM(EXISTING | MORE, virt_transfer(domain, words)), NONE)
 WORD("sent", STEP, 2, VM(OPTIONAL | MORE, SETTLE(migrate_sent)), NONE)
 WORD("thaw", STEP, 1, VM(OPTIONAL | MORE, SETTLE(migrate_thaw)), NONE)

@@ -153,6 +153,7 @@ enum file_exit {
  *     undefine UUID        not while it runs; none is fine
  *     start UUID           one that runs is fine. VIRT_REFUSED if it is paused, or if this host has not what it
  *                          needs (disks, bridges, memory): a line for each that is missing
+ *                          This, `accept` and `receives` may end with tag:SOURCE=TAG for each volume on Ceph
  *     shutdown UUID        asks the guest, and does not wait for it
  *     stop UUID            at once, as pulling the plug does
  *     reboot UUID          asks the guest

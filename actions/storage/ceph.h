@@ -14,6 +14,7 @@
 #define CEPH_PREFIX "rbd:"
 #define CEPH_SECRET_PREFIX "essaim-"       /* and the pool: the usage name of its secret */
 #define CEPH_FOLDER "/var/lib/essaim-ceph" /* Each host has a file POOL with the access. */
+#define CEPH_TAG_ARGUMENT "tag:"           /* and SOURCE=TAG, for the helpers of guests */
 #define CEPH_MONITORS_MAX 9
 #define CEPH_SOURCE_XML_SIZE 1536
 

@@ -108,6 +108,7 @@ actions_sources += files(
   'ha/vm_since_boot.c',
   'ha/vm_wanted.c',
   'ha/maintenance.c',
+  'ceph_volumes.c',
   'given_volumes.c',
   'volume_disks.c',
   'volume_names.c',

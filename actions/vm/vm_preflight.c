@@ -5,6 +5,7 @@
 
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/attachments/attachment_change.h"
+#include "actions/vm/ceph_volumes.h"
 #include "actions/vm/edit/verb_vm_attach.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/migration_plan.h"
@@ -197,13 +198,18 @@ int vm_preflight_start(const struct plan_context *context, struct step_why *why)
 	struct step_why ignored;
 	bool anywhere = arguments_get(context->arguments, "anywhere") != NULL;
 	if (!is_dry_run(context) || vm_many_named(context->arguments) ||
-	    (anywhere ? vm_place_best : vm_place_on)(context, &place, &ignored) < 0 ||
-	    place.leaves == LEAVE_NOT || !vm_moves_whole(context->view, place.node.id))
+	    (anywhere ? vm_place_best : vm_place_on)(context, &place, &ignored) < 0)
 		return 0;
+	vm_described(context->view, place.row, &vm);
+	bool keeps_running = place.leaves == LEAVE_NOT && vm_state_alive(vm.state);
+	int status = keeps_running
+	                 ? 0
+	                 : ceph_volumes_check_in_dry_run(context, place.node.id, place.row, why);
+	if (status != 0 || place.leaves == LEAVE_NOT ||
+	    !vm_moves_whole(context->view, place.node.id))
+		return status;
 	if (vm_startable(context, &place, why) < 0)
 		return REFUSED;
-	int status = 0;
-	vm_described(context->view, place.row, &vm);
 	if (place.leaves == LEAVE_ASKED)
 		status = check_departure(context, place.row, memo, &fingerprint, why);
 	else if (vm.needs.state == NEEDS_RESOLVED)
@@ -415,6 +421,10 @@ static int rehearse_migration(const struct plan_context *context, const json_t *
 		return REFUSED;
 	if (migration_has(plan.memo, MIGRATION_LOCAL))
 		return check_new_files(context, &disks, why);
+	status =
+	    ceph_volumes_check_in_dry_run(context, plan.targets[MIGRATION_TARGET], place.row, why);
+	if (status != 0)
+		return status;
 	words[0] = "receives";
 	count = 2 + migration_arrival_words(view, plan.memo, &disks, promised, words + 2);
 	status = preflight_ask(context,

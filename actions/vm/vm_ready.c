@@ -12,6 +12,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/storage_seen.h"
 #include "proto/text/text.h"
+#include "actions/vm/ceph_volumes.h"
 #include "actions/vm/internal_disks.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -343,6 +344,9 @@ CHECK(vm_may_start)
 		return verdict;
 	if (vm_armed(&kept.row) && vm_guarded(context, why) != STEP_OK)
 		return STEP_WAIT;
+	/* A revert or a restore may just have changed the tags that the start compares. */
+	if (ceph_volumes_any(context->view, context->self, &kept.row) && !vm_ledger_follows(context))
+		return verdict_why(why, STEP_WAIT, "this node's ledger is behind");
 	struct objections *o = begin(context->view, &kept.row, why);
 	if (!view_member_by_id(context->view, context->self, &o->node))
 		return STEP_OK;

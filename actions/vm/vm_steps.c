@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/storage/disk_plan.h"
+#include "actions/vm/ceph_volumes.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "proto/text/arguments.h"
 #include "actions/engine/engine_weaken.h"
@@ -224,10 +225,12 @@ BUILD(vm_start)
 	if (!vm_memo_uuid(context, &uuid))
 		return false;
 	driver_ask(out, "start", &uuid);
-	const struct vm_row *container = vm_is_container(&uuid) ? vm_row_now(context, NULL, &ignored) : NULL;
-	const char *allocation = container != NULL ? root_allocation(context, container) : NULL;
+	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
+	const char *allocation = row != NULL && vm_is_container(&uuid) ? root_allocation(context, row) : NULL;
 	if (allocation != NULL)
 		command_word(out, "%s", allocation);
+	if (row != NULL)
+		ceph_volumes_give_tags(context->view, context->self, row, out);
 	return true;
 }
 
@@ -426,10 +429,14 @@ BUILD(vm_define_kept)
 BUILD(vm_accepted)
 {
 	char media[OPERATION_MEMO_MAX + 1];
-	bool built = give_kept(context, "accept", out);
+	struct step_why ignored;
+	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
+	if (row == NULL || !give_kept(context, "accept", out))
+		return false;
 	if (memo_get(context->memo, "media", media, sizeof media))
 		command_word(out, "%s", media);
-	return built;
+	ceph_volumes_give_tags(context->view, context->self, row, out);
+	return true;
 }
 
 size_t vm_given_definition(CONTEXT, struct vm_definition *read, char *out, size_t room)

@@ -122,7 +122,7 @@ essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_
   c_args: strict, install: true, install_dir: libexec)
 # Both drivers of guests have these.
 driver_sources = files('network/vlan_build.c', '../net/host_links.c', 'virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c',
-  'virt/presence.c')
+  'virt/presence.c', 'virt/ceph_disk.c')
 device_sources = files('devices/check.c', 'devices/device.c', 'devices/folder.c', 'devices/list.c', 'devices/sysfs.c')
 devices = declare_dependency(dependencies: [libmount, libudev],
   link_with: static_library('essaim-devices', device_sources, c_args: strict, dependencies: [hand_common, actions, proto, jansson, libmount, libudev]))

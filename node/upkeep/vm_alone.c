@@ -18,6 +18,7 @@
 #include "node/journal.h"
 #include "actions/programs.h"
 #include "proto/records/vm.h"
+#include "actions/vm/ceph_volumes.h"
 #include "actions/vm/history/interruption.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "node/body_clock.h"
@@ -47,19 +48,23 @@ static bool find(struct alone *a, const char *name)
 
 static void on_ended(void *context, const struct hand_result *r);
 
-static bool run(struct alone *a, const char *word, struct bytes input)
-{
-	const char *const words[] = {word, a->uuid};
-	const struct hand_request request = {.program = PROGRAM_VIRT, .count = 2, .arguments = words, .input = input};
-	a->body->vm_alone = a->name;
-	return hand_run(a->body->hand, &request, on_ended, a) != 0;
-}
-
 static const struct engine_view *view_of(const struct alone *a)
 {
 	struct now now;
 	body_clock_read(&now);
 	return engine_body_view(a->body->engine, &now);
+}
+
+static bool run(struct alone *a, const char *word, struct bytes input)
+{
+	struct command_line command = {0};
+	command_word(&command, "%s", word);
+	command_word(&command, "%s", a->uuid);
+	if (strcmp(word, "start") == 0)
+		ceph_volumes_give_tags(view_of(a), a->row.node, &a->row, &command);
+	const struct hand_request request = {.program = PROGRAM_VIRT, .count = command.word_count, .arguments = command.words, .input = input};
+	a->body->vm_alone = a->name;
+	return !command.overflow && hand_run(a->body->hand, &request, on_ended, a) != 0;
 }
 
 /* Its DRBD resources come first. Without a master they are promoted only while their peer is connected. */

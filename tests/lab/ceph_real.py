@@ -48,10 +48,20 @@ def lives_on_ceph(lab: ContainerSite) -> None:
     expect(lab.run("ct exec mail -- cat /mark") == "first", "the snapshot has what was written before it")
 
 
+def refuses_another_tag(lab: ContainerSite) -> None:
+    image = f"{POOL}/mail"
+    own = lab.ceph.ask("rbd", "image-meta", "list", image)["essaim.tag"]
+    lab.ceph.run("rbd", "image-meta", "set", image, "essaim.tag", "essaim-7-0123456789abcdef")
+    error = lab.run("vm start mail 2>&1 || true")
+    expect("is not the recorded volume" in error and not lab.mappings(), f"the start is refused: {error}")
+    lab.ceph.run("rbd", "image-meta", "set", image, "essaim.tag", own)
+
+
 def survives_its_supervisor(lab: ContainerSite) -> None:
     lab.host.sh("systemctl kill -s KILL 'essaim-lxc@*'")
     wait_for(lambda: not lab.mappings(), "the image of a killed container is released", 120, 2)
     expect(not lab.ceph.ask("rbd", "status", f"{POOL}/mail")["watchers"], "Ceph has no client for it")
+    refuses_another_tag(lab)
     lab.run("vm start mail")
     lab.run("vm migrate mail --storage home --offline")
     expect(lab.run("ct exec mail -- cat /mark") == "first" and not lab.mappings(), "it has moved off the pool")

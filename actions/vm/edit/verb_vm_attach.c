@@ -5,6 +5,7 @@
 
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/workflow.h"
+#include "actions/storage/ceph.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
@@ -121,6 +122,8 @@ static int plan_disk(const struct plan_context *context, const struct vm_place *
 	bool replicated = storage_is_replicated(&volume.storage);
 	json_object_update_new(device, json_pack("{s:s, s:s*, s:b}", "disk", path, "bus", bus,
 	                                         "replicated", replicated));
+	if (source_is_ceph(path) && given(context, "volume") != NULL)
+		json_object_set_new(device, "tag", json_string(volume.volume.tag));
 	say(out->told, sizeof out->told, "attach '%s' to '%s' on %s", title, place->row->name,
 	    place->node.name);
 	const struct drbd_use use = {DRBD_TO_WRITE, .node = place->node.id};

@@ -292,21 +292,28 @@ int kept_require_in_dry_run(const struct plan_context *context, node_id host, co
 	return refuse_lost(path, answer, why);
 }
 
+int volume_require_own_in_dry_run(const struct plan_context *context, node_id host,
+                                  const struct disk_end *volume, struct step_why *why)
+{
+	char expected[KEPT_EXPECTATION_SIZE];
+	const char *const words[] = {ONE_FILE_WORD, volume->path, expected};
+	const struct host_question question = {host, words, 3};
+	struct bytes answer;
+	struct step_why ignored;
+	say_expectation(0, volume->tag, expected);
+	if (volume->kind == DISK_POOLED && volume->tag[0] != '\0' &&
+	    vm_ask_in_dry_run(context, question, &answer, &ignored) == 0 &&
+	    bytes_are(answer, KEPT_IS_ANOTHER))
+		return refuse_lost(volume->path, answer, why);
+	return 0;
+}
+
 int sources_require_own_in_dry_run(const struct plan_context *context, const struct disk_list *list,
                                    struct step_why *why)
 {
-	char expected[KEPT_EXPECTATION_SIZE];
-	struct bytes answer;
-	struct step_why ignored;
-	for (uint32_t i = 0; list->move && i < list->count; i++) {
-		const struct disk_end *from = &list->disks[i].from;
-		const char *const words[] = {ONE_FILE_WORD, from->path, expected};
-		const struct host_question question = {list->source, words, 3};
-		say_expectation(0, from->tag, expected);
-		if (from->kind == DISK_POOLED && from->tag[0] != '\0' &&
-		    vm_ask_in_dry_run(context, question, &answer, &ignored) == 0 &&
-		    bytes_are(answer, KEPT_IS_ANOTHER))
-			return refuse_lost(from->path, answer, why);
-	}
-	return 0;
+	int status = 0;
+	for (uint32_t i = 0; status == 0 && list->move && i < list->count; i++)
+		status =
+		    volume_require_own_in_dry_run(context, list->source, &list->disks[i].from, why);
+	return status;
 }

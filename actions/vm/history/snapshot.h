@@ -118,6 +118,9 @@ bool file_check_data(const struct plan_context *context, node_id host, const cha
 /* Refuses a lost or unknown disk of that record. In a real run, the steps do. 0 or -errno. */
 int kept_require_in_dry_run(const struct plan_context *context, node_id host, const char *tag,
                             const char *path, struct step_why *why);
+/* Refuses a volume in a pool if another one has taken its name. */
+int volume_require_own_in_dry_run(const struct plan_context *context, node_id host,
+                                  const struct disk_end *volume, struct step_why *why);
 /* Likewise for the sources of that list in a pool, which are about to be renamed. */
 int sources_require_own_in_dry_run(const struct plan_context *context, const struct disk_list *list,
                                    struct step_why *why);

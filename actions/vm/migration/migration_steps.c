@@ -1,4 +1,5 @@
 #include "actions/vm/migration/migration_steps.h"
+#include "actions/vm/ceph_volumes.h"
 
 #include <string.h>
 
@@ -170,6 +171,7 @@ BUILD(migration_ask_target)
 	if (migration_has(context->memo, MIGRATION_LIVE) &&
 	    view_level(context->view) >= NETWORK_LEVEL)
 		command_word(out, "vlans");
+	ceph_volumes_give_tags(context->view, context->self, row, out);
 	memcpy(out->input, row->definition.data, row->definition.size);
 	out->input_size = (uint32_t)row->definition.size;
 	return true;

@@ -9,6 +9,7 @@
 
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"
+#include "node/hand/virt/ceph_disk.h"
 #include "node/hand/virt/guard/permit.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
@@ -353,9 +354,10 @@ static int refuse_screen(struct task *t)
 /* ---- dispatch ---- */
 
 enum {
-	EXISTING = 1,  /* this host must have the container */
-	SHOWN = 2,     /* the command ends as `show` does */
-	OBJECTIONS = 4 /* its reasons are the answer, and it succeeds with them */
+	EXISTING = 1,   /* this host must have the container */
+	SHOWN = 2,      /* the command ends as `show` does */
+	OBJECTIONS = 4, /* its reasons are the answer, and it succeeds with them */
+	CEPH_TAGS = 8   /* the recorded tag of its image may follow (ceph_disk.h) */
 };
 
 static int print_state(struct task *t)
@@ -376,6 +378,8 @@ static int perform(unsigned flags, int (*function)(struct task *), struct task *
 		return virt_fail(VIRT_MISSING, "its host does not have the container");
 	if (code != VIRT_DONE && code != VIRT_MISSING && function != define)
 		return code;
+	if (flags & CEPH_TAGS)
+		ceph_disk_take_tags(t->words);
 	if (flags & OBJECTIONS)
 		dup2(STDOUT_FILENO, STDERR_FILENO);
 	code = function(t);

@@ -13,10 +13,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "actions/storage/disk_list.h"
-#include "node/hand/ceph/client.h"
 #include "node/hand/common/image_file.h"
 #include "node/hand/common/zvol_link.h"
+#include "node/hand/virt/ceph_disk.h"
 #include "node/net/host_links.h"
 #include "proto/text/shell.h"
 
@@ -98,45 +99,6 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX])
 	return VIRT_DONE;
 }
 
-/* In a full pool an image can be examined, but QEMU would hang when it opens it for writing. */
-static int has_image(const char *source, bool starting)
-{
-	const struct ceph_command opening = {
-	    source, CEPH_WORDS("rbd", "image-meta", "list", CEPH_SPEC(source))};
-	int error = starting ? ceph_run(&opening, NULL) : ceph_image_info(source, NULL);
-	if (error == ENOENT)
-		return virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing\tessaim volume list",
-		                 source);
-	return error == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
-}
-
-int virt_check_image_tag(const char *source)
-{
-	char tag[VOLUME_TAG_MAX + 1] = "";
-	json_t *info = NULL;
-	int error = ceph_image_info(source, &info);
-	if (error == 0)
-		error = ceph_image_tag(source, info, tag, sizeof tag);
-	json_decref(info);
-	if (error == 0 && tag[0] == '\0')
-		return virt_fail(CAUSE_EXIT(CAUSE_EXISTS),
-		                 "%s lacks essaim's tag, so it may belong to another user of the "
-		                 "pool\trbd info %s",
-		                 source, SHELL_WORD(CEPH_SPEC(source)));
-	return error == 0 || error == ENOENT ? VIRT_DONE
-	                                     : virt_fail(VIRT_REFUSED, "%s", ceph_reason());
-}
-
-/* Ceph would let both write. A host that was fenced is no longer a client by the end of the wait.
- */
-static int image_is_unused(const char *source)
-{
-	int error = ceph_image_await_unused(source, true);
-	return error == 0 ? VIRT_DONE
-	                  : virt_fail(error == EBUSY ? CAUSE_EXIT(CAUSE_IN_USE) : VIRT_REFUSED,
-	                              "%s", ceph_reason());
-}
-
 static bool is_exclusive(const struct vm_need *disk)
 {
 	return (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)) == 0;
@@ -145,7 +107,7 @@ static bool is_exclusive(const struct vm_need *disk)
 int virt_disk_exists(const char *source)
 {
 	if (source_is_ceph(source))
-		return has_image(source, false);
+		return ceph_disk_exists(source);
 	return access(source, F_OK) == 0 || virt_volume_is_inactive(source)
 	           ? VIRT_DONE
 	           : virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", source);
@@ -163,12 +125,9 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 {
 	struct stat file;
 	if (source_is_ceph(disk->source)) {
-		bool written = (disk->flags & (NEED_REMOVABLE | NEED_READONLY)) == 0;
-		int code = written ? virt_check_image_tag(disk->source) : VIRT_DONE;
-		if (code == VIRT_DONE)
-			code = has_image(disk->source, starting);
+		int code = ceph_disk_check(disk, starting);
 		return code == VIRT_DONE && starting && is_exclusive(disk)
-		           ? image_is_unused(disk->source)
+		           ? ceph_disk_await_unused(disk->source)
 		           : code;
 	}
 	const char *remedy = zvol_link_remedy(disk->source, starting);

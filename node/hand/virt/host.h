@@ -29,8 +29,6 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
 int virt_disk_exists(const char *source);
 /* The same, but a file must also be readable and not empty. */
 int virt_disk_has_data(const char *source);
-/* Refuses a Ceph image that essaim has neither made nor adopted. A missing one passes. */
-int virt_check_image_tag(const char *source);
 /* Unless `starting`, a logical volume may be inactive and a DRBD device Secondary. */
 int virt_has_file(const struct vm_need *disk, bool starting);
 int virt_has_link(const struct vm_need *link);

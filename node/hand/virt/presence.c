@@ -15,6 +15,7 @@
 #include "actions/vm/history/snapshot.h"
 #include "node/hand/ceph/client.h"
 #include "node/hand/common/image_file.h"
+#include "node/hand/virt/ceph_disk.h"
 #include "node/hand/virt/host.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/volume/zfs.h"
@@ -42,11 +43,8 @@ static bool has_neighbours(const char *path)
 static enum presence check_image(const char *source, const char *tag)
 {
 	char found[VOLUME_TAG_MAX + 1] = "";
-	json_t *info = NULL;
-	int error = ceph_image_info(source, &info);
-	if (error == 0 && tag[0] != '\0')
-		error = ceph_image_tag(source, info, found, sizeof found);
-	json_decref(info);
+	int error =
+	    tag[0] != '\0' ? ceph_disk_read_tag(source, found) : ceph_image_info(source, NULL);
 	if (error != 0)
 		return error == ENOENT ? IS_MISSING : IS_UNKNOWN;
 	return strcmp(found, tag) == 0 ? IS_PRESENT : IS_ANOTHER;

@@ -8,6 +8,7 @@
 
 #include "node/hand/devices/host_devices.h"
 #include "node/hand/virt/edit/passthrough.h"
+#include "node/hand/virt/ceph_disk.h"
 #include "node/hand/virt/ceph_secrets.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
@@ -311,6 +312,8 @@ int virt_perform(virConnectPtr libvirt, const struct guest_word *word, char **wo
 	virDomainPtr domain = NULL;
 	size_t size;
 	unsigned flags = virt_word_flags(word);
+	if (flags & CEPH_TAGS)
+		ceph_disk_take_tags(words + word->arguments);
 	if (!(flags & MORE) && words[word->arguments] != NULL)
 		return virt_fail(VIRT_USAGE, "'%s' has too many arguments", word->name);
 	if ((flags & (BY_UUID | OPTIONAL | EXISTING)) && !vm_uuid_parse(*words++, &uuid))

@@ -17,6 +17,7 @@ enum {
 	EVENT_LOOP = 1 << 7,   /* It runs one, so it can answer libvirtd's keepalives. */
 	EVEN_IF_AWAY = 1 << 8, /* `libvirt` is NULL if it does not answer. */
 	NO_LIBVIRT = 1 << 9,   /* `libvirt` is always NULL. */
+	CEPH_TAGS = 1 << 10,   /* The recorded tags of its images may follow (ceph_disk.h). */
 };
 
 unsigned virt_word_flags(const struct guest_word *word);

@@ -1,7 +1,7 @@
 /*
  * edit.h: the commands of essaim-virt that change an existing machine.
  *
- * A DEVICE is a JSON object: {"disk": PATH, "bus", "replicated", "seed"}, or {"bridge" or
+ * A DEVICE is a JSON object: {"disk": PATH, "bus", "replicated", "seed", "tag"}, or {"bridge" or
  * "network": NAME, "vlan", "model", "mac"}. An ID is a disk's target or source, or a MAC address.
  *
  * These change nothing:

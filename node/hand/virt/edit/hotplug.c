@@ -9,6 +9,7 @@
 
 #include "actions/storage/ceph.h"
 #include "node/hand/network/vlan_build.h"
+#include "node/hand/virt/ceph_disk.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/survey.h"
@@ -164,7 +165,9 @@ static int check_source(virConnectPtr libvirt, const json_t *device)
 	if (code == VIRT_DONE && user.use == DISK_USED)
 		return virt_fail(VIRT_REFUSED, "'%s' already has the disk %s\tessaim vm show %s",
 		                 user.name, path, SHELL_WORD(user.name));
-	return code == VIRT_DONE && source_is_ceph(path) ? virt_check_image_tag(path) : code;
+	return code == VIRT_DONE && source_is_ceph(path)
+	           ? ceph_disk_check_tag(path, edit_text(device, "tag"))
+	           : code;
 }
 
 static int try_add(struct machine *m, const json_t *device)

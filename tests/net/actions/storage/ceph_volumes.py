@@ -68,7 +68,7 @@ def volumes(clusters: list[Any]) -> None:
     expect(s.ceph.images() == ["ours"] and s.ceph.read("ours") == IMAGE, "the stranger's image is unchanged")
 
 
-@case("ceph: another user's image with the name of a volume is not started, attached or renamed", lasts=70)
+@case("ceph: another user's image with the name of a volume is not started, attached or renamed", lasts=90)
 def namesakes(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     create(s, "web")
@@ -84,6 +84,12 @@ def namesakes(clusters: list[Any]) -> None:
     for words in ("vm start web", "vm start web --dry-run", "vm start web --on n2", "vm migrate web --to n2",
                   "vm attach other --volume pool/data"):
         s.fails(*words.split(), says="lacks essaim's tag")
+    for image in ("web", "data"):  # Another cluster has made them.
+        s.ceph.run("rbd", "image-meta", "set", f"{POOL}/{image}", "essaim.tag", "essaim-7-0123456789abcdef")
+    for words in ("vm start web", "vm start web --on n2", "vm migrate web --to n2",
+                  "vm migrate web --to n2 --storage pool=local", "vm attach other --volume pool/data"):
+        for option in (["--dry-run"], []):
+            s.fails(*words.split(), *option, says="is not the recorded volume")
     for words in ("vm revert web --to good", "backup restore web"):
         for option in (["--dry-run"], []):
             s.fails(*words.split(), "--confirm", "web", *option, says="is not the recorded volume")
@@ -94,6 +100,20 @@ def namesakes(clusters: list[Any]) -> None:
     s.ceph.run("rbd", "image-meta", "set", f"{POOL}/web", "essaim.tag", tag)
     s.do("vm", "start", "web")
     s.counts_in("web")
+
+    s.ceph.run("rbd", "rename", f"{POOL}/web", f"{POOL}/web-running")
+    s.ceph.run("rbd", "rename", f"{POOL}/data", f"{POOL}/web")
+    s.do("vm", "start", "web")
+    for words in ("vm migrate web --to n2", "vm migrate web --to n2 --offline", "vm start web --on n2 --shutdown"):
+        for option in (["--dry-run"], []):
+            s.fails(*words.split(), *option, says="is not the recorded volume")
+    s.counts_in("web-running")
+    s.do("vm", "stop", "web")
+    s.c[2].terminate()
+    s.c[3].kill()
+    wait_for(lambda: not s.c[1].status().get("master"), "n1 has no master", 60, 1)
+    s.fails("vm", "start", "web", "--without-master", "--confirm", "web", says="is not the recorded volume")
+    expect(s.ceph.read("web") == bootable(), "the other cluster's image is unchanged")
 
 
 @case("ceph: another client of an image blocks a start and a removal, and a dead one is waited for", lasts=100)
