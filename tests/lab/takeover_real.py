@@ -7,7 +7,7 @@ from case import case
 from site_of import expect, wait_for
 from soak_checks import check_copies, is_healthy
 from soak_container import ContainerSite
-from soak_faults import carrier, disk_fails, kill, power_cut, reboot
+from soak_faults import carrier, disk_fails, kill, power_cut, reboot, switched
 from soak_site import HOSTS, WITNESS, SoakSite
 
 NEEDS_WHOLE_IMAGE = True
@@ -184,7 +184,8 @@ def container(new_site: Any) -> None:
     guest = FastGuest(site)
     removal = "/usr/libexec/essaim/essaim-maintain check-removal"
     expect([site[host].try_(removal)[0] for host in HOSTS] == [1, 0], "its host keeps its packages")
-    with reboot(site, ["a"], ""):
+    # A host that is back before its permit has expired restarts the guest itself, so this one stays off.
+    with switched(site, [], site.unplugged, ["a"]), reboot(site, ["a"], ""):
         guest.next_write("b")
     guest.await_health()
     leaves_a_host_without_a_disk(guest)
