@@ -61,7 +61,10 @@ def a_name_proves_nothing(lab: ZfsSite) -> None:
         guest = f"on-{storage}"
         with disk_replaced(lab, storage):
             wait_for(lambda: not is_whole(lab, guest), "the history shows the loss", 420, 5)
-            lab.run(f"vm revert {guest} --to first --confirm {guest} --dry-run", says="lacks the tag", status=1)
+            revert = f"vm revert {guest} --to first --confirm {guest} --dry-run"
+            # LVM's report counts once a snapshot is five minutes old, and the master's clock may be behind b's.
+            wait_for(lambda: lab.site["b"].try_(f"essaim {revert}")[0] != 0, "the master sees the loss too", 30, 1)
+            lab.run(revert, says="lacks the tag", status=1)
             lab.run(f"vm remove-snapshot {guest} first", says="lacks the tag", status=1)
         wait_for(lambda: is_whole(lab, guest), "the snapshot is back", 180, 3)
         number = lab.essaim(f"vm revert {guest} --to first --confirm {guest} --detach", "b")["operation"]
