@@ -115,6 +115,8 @@ def old_copy_is_revived(pair: DegradedPair) -> None:
     wait_for(lambda: not pair.state("c", pair.name), "the abandoned copy is taken down", step=1)
     found(pair, "DRBD_SPLIT_BRAIN")
     stop_guest(pair, "b")
+    wait_for(lambda: pair.state("a", pair.name).get("disk") in ("UpToDate", "Consistent", "Outdated", "Inconsistent"),
+             "a attaches its disk again", 180, 1)
     pair.essaim("drbd recover mirror/x --keep b")
     pair.healthy()
     pair.expect_equal()

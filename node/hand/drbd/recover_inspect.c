@@ -22,13 +22,13 @@ static const struct drbd_resource *kernel_view(const char *name, bool with_backi
 		drbd_events_line(&seen, text);
 	const struct drbd_resource *found = drbd_resource_named(&seen, name);
 	if (found == NULL)
-		fail("'%s' is not up: drbdadm up %s", name, name);
+		fail("'%s' is not up: essaim drbd show %s", name, name);
 	if (found->volume_count != 1 || found->peer_count != 1 || found->peers[0].volume_count != 1)
 		fail("'%s' must have exactly one volume and one peer", name);
 	if (with_backing)
 		drbd_show_parse(run(WORDS("drbdsetup", "show", name)), &seen);
 	if (with_backing && found->volumes[0].backing[0] != '/')
-		fail("'%s' has no disk: drbdadm attach %s", name, name);
+		fail("'%s' has no disk: essaim drbd show %s", name, name);
 	return found;
 }
 
