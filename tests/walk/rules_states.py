@@ -112,6 +112,8 @@ def present_copy(model: Model, state: State, guest: Guest, key: str, recognizes:
     old, present = model.disks.get(key), model.guests.get(guest.key)
     if not old or not present or key in state.disks or old.fates == {PLAIN}:
         return key
+    if any(model.disks[own].lineage == old.lineage for own in state.disks if own in model.disks):
+        return key  # It is an older version, attached by hand. The present one succeeds the state's own disk.
     return next((other for other in sorted(present.disks() - guest.disks())
                  if (disk := model.disks.get(other)) and disk.lineage == old.lineage
                  and (present.node == guest.node or model.storages.get(disk.storage or ""))
