@@ -21,6 +21,7 @@
 
 #define LIMIT (10 * SECOND)
 #define ASK_EVERY 60 /* s: show and get-gi, if nothing changed */
+#define ASK_AGAIN 5 /* s: an operation may reset options after its last event, which causes none */
 #define RESTART_MAX 60
 #define KERNEL_AGAIN 60   /* s, if its log cannot be read */
 #define LOSS_DELAY_US 100000 /* for the other events of the same change */
@@ -43,6 +44,7 @@ struct drbd_watch {
 	uint32_t ask_in;  /* s until the next round of questions */
 	uint32_t ask_at;  /* the next volume whose generation is asked for */
 	bool asking;
+	bool state_changed; /* since the last round of questions began */
 	uint32_t lines;   /* of events so far; what was asked before the last of them is not taken */
 	uint32_t lines_asked;
 	uint32_t progress_in, holders_in;
@@ -275,7 +277,8 @@ static void ask(struct drbd_watch *w)
 		return;
 	command_word(&command, "show");
 	command_word(&command, "--show-defaults");
-	w->ask_in = ASK_EVERY;
+	w->ask_in = w->state_changed ? ASK_AGAIN : ASK_EVERY;
+	w->state_changed = false;
 	w->asking = tool_ask(&w->asker, &command, LIMIT, on_show, w) == 0;
 }
 
@@ -349,8 +352,10 @@ static void on_line(void *context, const char *line)
 		if (w->whole &&
 		    (strstr(line, " connection:") != NULL || strstr(line, " role:") != NULL ||
 		     strstr(line, " suspended:") != NULL || strstr(line, "disk:") != NULL ||
-		     strncmp(line, "create", 6) == 0))
+		     strncmp(line, "create", 6) == 0)) {
 			w->ask_in = 0;
+			w->state_changed = true;
+		}
 		if (strstr(line, " connection:NetworkFailure") != NULL && !evtimer_pending(w->soon, NULL))
 			evtimer_add(w->soon, &((struct timeval){0, LOSS_DELAY_US}));
 		return;
