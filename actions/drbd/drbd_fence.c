@@ -33,6 +33,7 @@ struct drbd_local drbd_local_of(const struct drbd_resource *resource)
 	    .standalone =
 		!has_peer || is(peer->connection, "") || is(peer->connection, "StandAlone"),
 	    .diskless = is(resource->volumes[0].disk, "Diskless"),
+	    .negotiating = is(resource->volumes[0].disk, "Negotiating"),
 	};
 	const struct drbd_generation *generation = &resource->volumes[0].generation;
 	/* The lowest bit only says who was Primary. */
@@ -90,8 +91,15 @@ bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone, boo
 
 bool drbd_attaches_disconnected(const struct drbd_local *local)
 {
-	return !local->primary && local->peer_primary && !local->peer_up_to_date &&
-	       !local->peer_diskless;
+	return !local->primary && local->connected && !local->peer_diskless &&
+	       (local->refused || (local->peer_primary && !local->peer_up_to_date));
+}
+
+bool drbd_may_cancel_attachment(const struct drbd_local *local)
+{
+	bool unused = !local->primary && !local->peer_primary;
+	return local->negotiating && local->connected &&
+	       (local->peer_up_to_date || (unused && !local->peer_diskless));
 }
 
 bool drbd_may_share(const struct drbd_local *local)

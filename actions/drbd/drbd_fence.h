@@ -40,9 +40,10 @@ struct drbd_local {
 	enum drbd_disk disk;
 	bool up, primary, suspended;
 	bool connected, standalone;
-	bool diskless;   /* up, with no disk attached */
-	bool went_alone; /* its metadata has a bitmap generation: it has writes that the peer lacks
-	                  */
+	bool diskless;    /* up, with no disk attached */
+	bool negotiating; /* Its disk is being attached, and waits for the peer's answer. */
+	bool refused;     /* The last attachment got no answer; only essaim-drbd sets this. */
+	bool went_alone;  /* It has a bitmap generation, and so writes that the peer lacks. */
 	bool peer_primary, peer_diskless, peer_up_to_date; /* all false without a connection */
 	bool receives_resync;
 	bool in_sync;    /* connected, both UpToDate, and no block is known to differ */
@@ -73,9 +74,11 @@ bool drbd_peer_misses_writes(const struct drbd_local *local);
 bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone, bool unreadable);
 /*
  * After such a failure, DRBD 8.4 accepts only the old generation of the Primary's inconsistent disk
- * on the Secondary, until the connection ends.
+ * on the Secondary, until the connection ends. It also reports a split brain only when it connects.
  */
 bool drbd_attaches_disconnected(const struct drbd_local *local);
+/* Whether an attachment waits for the peer's answer, and no Primary depends on that disk. */
+bool drbd_may_cancel_attachment(const struct drbd_local *local);
 /* Whether every user of the resource still has its data if this host ends the connection. */
 bool drbd_may_drop_peer(const struct drbd_local *local);
 /*

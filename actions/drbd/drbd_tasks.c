@@ -5,9 +5,10 @@
 #include "actions/drbd/drbd_takeover.h"
 #include "proto/text/text.h"
 
-#define REPORT_DELAY (2 * SECOND) /* a machine may be reported just after its start has ended */
-#define EXIT_WAIT (10 * SECOND)   /* A QEMU without a frozen request exits by itself. */
-#define REPEAT_AFTER (2 * SECOND) /* the reports show a task's effect within a second */
+#define REPORT_DELAY (2 * SECOND)     /* a machine may be reported just after its start has ended */
+#define EXIT_WAIT (10 * SECOND)       /* A QEMU without a frozen request exits by itself. */
+#define REPEAT_AFTER (2 * SECOND)     /* the reports show a task's effect within a second */
+#define NEGOTIATION_MAX (10 * SECOND) /* The peer may first write its whole bitmap. */
 #define RETRY_MAX (30 * SECOND)
 #define RECONNECT_MAX (10 * SECOND)
 /* A dying disk stalls the guest each time it fails, so the pause doubles, up to 640 s. */
@@ -73,6 +74,8 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->down_since, !local->up, s->now);
 	clock_state(&p->standalone_since, local->standalone, s->now);
 	clock_state(&p->diskless_since, local->diskless, s->now);
+	clock_state(&p->negotiating_since, drbd_may_cancel_attachment(local), s->now);
+	p->disk_refused &= local->disk == DRBD_DISK_UNUSABLE && !local->receives_resync;
 	clock_state(&p->stalled_since, stalled, s->now);
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
@@ -290,9 +293,21 @@ static bool waits_for_a_disk(const struct drbd_situation *s)
 	return peer_lacks_data && s->may_request;
 }
 
+/*
+ * If the peer finds a split brain when a disk is attached, DRBD 8.4 sends no reply. The disk then
+ * stays in Negotiating, where a Primary accepts no requests.
+ */
+static bool attachment_is_unanswered(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return has_lasted(p->negotiating_since, NEGOTIATION_MAX, s->now) &&
+	       (s->local.primary || (!s->locked && !s->being_replaced));
+}
+
 /* These also run while the resource is split or locked. */
 static enum drbd_task urgent_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
+	if (attachment_is_unanswered(s, p))
+		return DRBD_TASK_CANCEL_ATTACHMENT;
 	if (keeps_peer_out(s, p) && !s->local.standalone && !s->local.in_sync)
 		return DRBD_TASK_HOLD_OFF;
 	if (waits_for_a_disk(s) && !s->local.standalone)
@@ -362,6 +377,15 @@ static bool must_forget_failure(const struct drbd_situation *s, const struct drb
 	return is_current(s, p) && s->row->kind == DRBD_PER_DISK && !p->failure_forgotten;
 }
 
+/* A refused disk is attached while disconnected, and the other host's Primary then needs a claim.
+ */
+static bool must_stay_detached(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	bool can_claim = s->has_master && s->may_request && !peer_outdated(s);
+	return p->disk_refused && s->local.peer_up_to_date &&
+	       (s->machine_busy || s->migrating || (s->local.peer_primary && !can_claim));
+}
+
 static enum drbd_task disk_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	if (must_forget_failure(s, p))
@@ -376,7 +400,7 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 	bool thaw_first = p->stalled_since != 0 && may_thaw(s);
 	bool resync_would_fail = s->peer_unreadable && s->local.connected && !peer_outdated(s) &&
 	                         (self_outdated(s) || s->local.peer_up_to_date);
-	if (left_alone || thaw_first || resync_would_fail ||
+	if (left_alone || thaw_first || resync_would_fail || must_stay_detached(s, p) ||
 	    !has_lasted(p->diskless_since, DRBD_REPAIR_DELAY << doublings, s->now))
 		return DRBD_TASK_NONE;
 	return DRBD_TASK_ATTACH_DISK;
@@ -484,6 +508,10 @@ void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant
 		progress->attached_at = now;
 		progress->diskless_since = 0;
 		progress->attachments++;
+	}
+	if (task == DRBD_TASK_CANCEL_ATTACHMENT) {
+		progress->negotiating_since = 0;
+		progress->disk_refused = true;
 	}
 	if (task == DRBD_TASK_WATCH_GUEST) {
 		progress->adjust_due |= progress->timeouts_due;

@@ -19,6 +19,7 @@
  *     frozen by a bad sector of the peer       fail the reads of that sector
  *     the Primary has ended its wait for data  connect it anew
  *     Diskless                                 attach the disk
+ *     Negotiating, and the peer does not reply detach the disk, and attach it while disconnected
  *     the Primary's disk failed in a resync    tell it the current generation
  *     replication has stalled                  keep the peer out for a while (drbd_stall.h)
  *     marked, with a generation of its own     drop that generation if it is empty
@@ -33,7 +34,8 @@
  * Invariants
  *   1. The reports may be old. essaim-drbd reads the kernel's state again before it acts.
  *   2. A resource that is split, or locked by an operation, keeps its role, connection and disk.
- *      The exceptions are an empty generation, a peer that holds up a guest, and a takeover.
+ *      The exceptions are an empty generation, a peer or an attachment that holds up a guest, and
+ *      a takeover.
  *   3. Only the row says that an administrator wants no connection. A promotion by hand is kept.
  *   4. The marks, the role, the connection and the disk are handled independently, so a step that
  *      keeps failing does not hold up the others.
@@ -65,6 +67,7 @@ enum drbd_task {
 	DRBD_TASK_THAW,
 	DRBD_TASK_THAW_PEER,
 	DRBD_TASK_ATTACH_DISK,
+	DRBD_TASK_CANCEL_ATTACHMENT,
 	DRBD_TASK_ATTACH_STATE,
 	DRBD_TASK_DETACH_STATE,
 	DRBD_TASK_HOLD_OFF,
@@ -110,7 +113,7 @@ struct drbd_situation {
 struct drbd_progress {
 	instant up_since, used_at, attached_at;
 	instant down_since, standalone_since, diskless_since, stalled_since, stranded_since;
-	instant diverged_since, differing_since, ahead_since, stray_since;
+	instant diverged_since, differing_since, ahead_since, stray_since, negotiating_since;
 	uint64_t bitmap_generation; /* as last seen */
 	struct drbd_stall stall;
 	uint64_t configuration; /* a hash of what `adjust` applies */
@@ -120,6 +123,7 @@ struct drbd_progress {
 	bool adjust_due, announce_due, watch_due;
 	bool timeouts_due; /* They are adjusted once essaim-drbd knows whether its guest is fast. */
 	bool probe_paused; /* The next connection waits for the next probe of a bad sector. */
+	bool disk_refused; /* An attachment was cancelled, and none has succeeded since. */
 	bool unreadable;   /* essaim-drbd has last reported a bad sector */
 	instant not_before[DRBD_TASKS];
 	uint32_t failures[DRBD_TASKS]; /* in a row */

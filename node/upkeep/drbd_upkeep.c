@@ -45,6 +45,7 @@ static const struct {
     [DRBD_TASK_THAW] = {PROGRAM_DRBD, "thaw", "restart its frozen I/O"},
     [DRBD_TASK_THAW_PEER] = {PROGRAM_DRBD, "thaw-peer", "restart the other host's frozen I/O"},
     [DRBD_TASK_ATTACH_DISK] = {PROGRAM_DRBD, "attach", "attach its disk"},
+    [DRBD_TASK_CANCEL_ATTACHMENT] = {PROGRAM_DRBD, "cancel-attachment", "detach its refused disk"},
     [DRBD_TASK_ATTACH_STATE] = {PROGRAM_VIRT, NULL, "replicate UEFI variables and TPM state"},
     [DRBD_TASK_DETACH_STATE] = {PROGRAM_VIRT, NULL, "save UEFI variables and TPM state"},
     [DRBD_TASK_HOLD_OFF] = {PROGRAM_DRBD, "hold-off", "disconnect its stalled peer"},
@@ -241,7 +242,8 @@ static void add_guest(const struct drbd_situation *s, enum drbd_task task, struc
 }
 
 static bool build(const struct engine_view *view, const struct drbd_situation *s,
-                  enum drbd_task task, struct command_line *out)
+                  const struct drbd_progress *progress, enum drbd_task task,
+                  struct command_line *out)
 {
 	char socket[PATH_MAX];
 	*out = (struct command_line){.program = tasks[task].program};
@@ -267,6 +269,8 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 		command_word(out, "%llx", (unsigned long long)s->peer_bitmap_generation);
 	else if (task == DRBD_TASK_ATTACH_DISK && s->migrating && !s->placed_elsewhere)
 		command_word(out, "own-guest");
+	else if (task == DRBD_TASK_ATTACH_DISK && progress->disk_refused)
+		command_word(out, "refused");
 	return true;
 }
 
@@ -335,7 +339,7 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	}
 	struct job *job = job_for(t, task);
 	if (task == DRBD_TASK_NONE || *job_count(task) == (may_hang(task) ? ATTACH_JOBS : JOBS) ||
-	    !build(view, &s, task, &command) ||
+	    !build(view, &s, &t->progress, task, &command) ||
 	    !drbd_upkeep_run(upkeep.body, &command, on_done, job))
 		return;
 	*job = (struct job){t, task};

@@ -36,6 +36,7 @@ static struct drbd_local local_of(const struct kernel *k, int side)
 	    .up = true,
 	    .disk = k->attached[side] ? DRBD_DISK_UP_TO_DATE : DRBD_DISK_UNUSABLE,
 	    .diskless = !k->attached[side] && !(side == SECONDARY && k->negotiating),
+	    .negotiating = side == SECONDARY && k->negotiating,
 	    .primary = side == PRIMARY && !k->demoted,
 	    .suspended = side == PRIMARY && k->suspended,
 	    .connected = k->connected,
@@ -100,6 +101,8 @@ static void reconcile(struct kernel *k, const struct schedule *schedule, int sid
 		attach(k, side);
 	else if (task == DRBD_TASK_THAW || task == DRBD_TASK_THAW_PEER)
 		disconnect(k, side);
+	else if (task == DRBD_TASK_CANCEL_ATTACHMENT)
+		k->negotiating = false;
 	else if (task == DRBD_TASK_FAIL_IO)
 		k->request = k->suspended = false;
 	else if (task == DRBD_TASK_DEMOTE) /* It also takes the resource down and up. */

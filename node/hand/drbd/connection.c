@@ -222,8 +222,15 @@ static int attach(const struct resource *resource, char **arguments)
 	if (!local.diskless || has_failed_io(resource, &local))
 		return DRBD_EXIT_DONE;
 	bool own_guest = arguments[0] != NULL && strcmp(arguments[0], "own-guest") == 0;
-	if (arguments[0] != NULL && !own_guest && !was_target_of(resource, arguments[0]))
+	local.refused = arguments[0] != NULL && strcmp(arguments[0], "refused") == 0;
+	if (arguments[0] != NULL && !own_guest && !local.refused &&
+	    !was_target_of(resource, arguments[0]))
 		refuse("the newest data is on the other host, which is not connected");
+	/* A Primary cannot disconnect for the attachment, and would hang again. */
+	if (local.refused && local.primary && local.peer_up_to_date &&
+	    metadata_generation(resource).bitmap > 1)
+		refuse("the other host has refused it, probably because both copies were written. "
+		       "Make this host Secondary, then run: essaim doctor");
 	if (bad_sector_finish(resource) || bad_sector_attach(resource, local, own_guest))
 		return DRBD_EXIT_DONE;
 	/* Until it has been down, DRBD 8.4 insists on the size that it last saw on the peer. */
@@ -238,6 +245,15 @@ static int attach(const struct resource *resource, char **arguments)
 		if (ahead)
 			ledger_report(resource->row.name);
 	}
+	return DRBD_EXIT_DONE;
+}
+
+/* No request reaches a disk in this state, so the forced detachment abandons none. */
+static int cancel_attachment(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (drbd_may_cancel_attachment(&local))
+		run(WORDS("drbdadm", "detach", "--force", resource->row.name));
 	return DRBD_EXIT_DONE;
 }
 
@@ -258,5 +274,6 @@ const struct helper_word connection_words[] = {
     {.name = "thaw-peer", .run = thaw_peer},
     {.name = "announce", .run = announce},
     {.name = "attach", .run = attach, .arguments_max = 1},
+    {.name = "cancel-attachment", .run = cancel_attachment},
     {0},
 };

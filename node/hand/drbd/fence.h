@@ -27,6 +27,8 @@
  *     thaw-peer         the same for the other host, after that has attached its own disk
  *     attach [UUID]     attaches a detached disk that can be read, if it was that resync's target
  *     attach own-guest  the same during a migration, on the host where the guest executes
+ *     attach refused    the same after `cancel-attachment`: a Secondary disconnects first
+ *     cancel-attachment  detaches a disk that is still Negotiating
  *     use-copy          makes an Outdated disk UpToDate, and forgets that it has failed
  *     revive            the same for the copy that `drbd replace` has retired
  *     rewind            drops a generation in which nothing was written, which ends a split brain

@@ -344,7 +344,8 @@ void resource_attach(const struct resource *resource, const struct drbd_local *l
 	last_copy_prepare_attachment(resource);
 	require_moving_requests(resource);
 	run(WORDS("drbdadm", "attach", resource->row.name));
-	if (disconnects)
+	/* The other host must finish its claim before it meets a split brain. */
+	if (disconnects && !local->refused)
 		resource_connect(resource, false);
 }
 

@@ -232,6 +232,56 @@ static void a_disk_that_has_failed_is_not_promoted_alone_until_it_is_proven_curr
 	assert_true(tasks_tried(s) & BIT(DRBD_TASK_FORGET_FAILURE));
 }
 
+static void an_attachment_without_a_reply_is_cancelled(void **state)
+{
+	const unsigned cancel = BIT(DRBD_TASK_CANCEL_ATTACHMENT);
+	struct drbd_situation s = situation((struct drbd_local){
+	    .up = true, .negotiating = true, .connected = true, .peer_up_to_date = true});
+	struct drbd_progress progress = {.brought_up = true, .seen_up = true};
+	assert_int_equal(drbd_next_task(&s, &progress), DRBD_TASK_NONE);
+	assert_true(tasks_tried(s) & cancel);
+
+	/* An operation keeps its attachment, unless a guest waits for it. */
+	s.locked = true;
+	assert_false(tasks_tried(s) & cancel);
+	s.local.primary = true;
+	assert_true(tasks_tried(s) & cancel);
+
+	/* This may be the only disk that works. */
+	s.local.peer_up_to_date = false;
+	assert_false(tasks_tried(s) & cancel);
+	s.local.peer_diskless = true;
+	assert_false(tasks_tried(s) & cancel);
+}
+
+static void a_refused_disk_interrupts_the_primary_only_if_it_can_claim(void **state)
+{
+	struct drbd_situation s = situation((struct drbd_local){.up = true,
+	                                                        .diskless = true,
+	                                                        .connected = true,
+	                                                        .peer_primary = true,
+	                                                        .peer_up_to_date = true});
+	struct drbd_progress progress = {.brought_up = true, .seen_up = true};
+	drbd_task_done(&progress, DRBD_TASK_CANCEL_ATTACHMENT, s.now);
+	for (int second = 0; second < 40; second++, s.now += SECOND) {
+		int obstacle = second / 10;
+		s.has_master = obstacle != 0;
+		s.may_request = obstacle != 1;
+		s.machine_busy = obstacle == 2;
+		row.copies[1].outdated = obstacle == 3;
+		enum drbd_task task = drbd_next_task(&s, &progress);
+		assert_int_not_equal(task, DRBD_TASK_ATTACH_DISK);
+		drbd_task_done(&progress, task, s.now);
+	}
+	row.copies[1].outdated = 0;
+	assert_int_equal(drbd_next_task(&s, &progress), DRBD_TASK_ATTACH_DISK);
+	assert_true(progress.disk_refused);
+
+	s.local = (struct drbd_local){.up = true, .disk = DRBD_DISK_CONSISTENT};
+	drbd_next_task(&s, &progress);
+	assert_false(progress.disk_refused);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -244,6 +294,8 @@ int main(void)
 	    cmocka_unit_test(a_secondary_reconnects_once_after_the_primary_has_waited_for_data),
 	    cmocka_unit_test(a_waiting_primary_does_not_connect_while_neither_host_has_a_disk),
 	    cmocka_unit_test(a_returned_disk_resumes_only_if_it_went_on_alone),
+	    cmocka_unit_test(an_attachment_without_a_reply_is_cancelled),
+	    cmocka_unit_test(a_refused_disk_interrupts_the_primary_only_if_it_can_claim),
 	    cmocka_unit_test(a_disk_that_keeps_failing_is_attached_less_often),
 	    cmocka_unit_test(
 		a_disk_that_has_failed_is_not_promoted_alone_until_it_is_proven_current),
