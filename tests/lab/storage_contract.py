@@ -28,6 +28,7 @@ TYPES = {"r0": "drbd-lvm", "mirror": "drbd", "wide": "lvm-thin", "fast": "lvm", 
          "tank": "zfs", "pool": "rbd"}
 VERBS = ("volumes", "transfers", "running_guest", "new_guests", "guest_snapshots")
 BOOT_BYTES = 1024  # The guest writes only here.
+PROBE_FILE = ".essaim-probe-b"  # It exists on NFS while the daemon tests whether it can write there.
 URL = "http://10.9.0.1:8080/image"
 
 
@@ -82,8 +83,11 @@ class Contract:
         self.lab.counts(self.path(volume))
 
     def present(self) -> str:
-        return str(self.lab.sh("b", "lvs -o name 2>/dev/null; zfs list -Ht all -o name 2>/dev/null; "
-                                    "ls -A /srv/vms /srv/nas /srv/home"))
+        def listing_between_probes() -> str:
+            listing = str(self.lab.sh("b", "lvs -o name 2>/dev/null; zfs list -Ht all -o name 2>/dev/null; "
+                                           "ls -A /srv/vms /srv/nas /srv/home"))
+            return "" if PROBE_FILE in listing else listing
+        return str(wait_for(listing_between_probes, f"the daemon removes {PROBE_FILE}", 30))
 
     def expect_disk(self, guest: str) -> None:
         definition = self.lab.sh("b", f"cat /etc/libvirt/qemu/{guest}.xml")
@@ -161,7 +165,8 @@ class Contract:
         before = self.present()
         for name in verbs:
             getattr(self, name)()
-        expect(self.present() == before, f"nothing is left on {self.storage}: {self.present()}")
+        after = self.present()
+        expect(after == before, f"nothing is left on {self.storage}: before:\n{before}\nafter:\n{after}")
 
 
 class CephContract(Contract):
