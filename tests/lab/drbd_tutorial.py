@@ -240,11 +240,16 @@ def boot_again(site):
     def healthy():
         pairs = essaim(site, "drbd list")["resources"]
         return len(pairs) == 5 and all(pair["verdict"] == "fine" and not pair["outdated"] for pair in pairs)
+
+    def stack_is_usable():
+        reports = site.essaim("c", "storage show r0", check=False).get("seen", [])
+        return [report["state"] for report in reports] == ["fine", "fine"]
     for words in ("vm stop web", "vm stop win", "vm set db --ha no"):
         essaim(site, words)
     site["a"].sh("nft delete table inet cut")
     site.boot("b")
     wait_for(healthy, "b brings everything up, and all copies are current", limit=400, step=3)
+    wait_for(stack_is_usable, "b promotes the classic stack and maps its partition", step=1)
     essaim(site, "vm start old")
     essaim(site, "vm stop old")
 
