@@ -37,7 +37,9 @@ struct mirrors {
 	struct mirror list[MIRRORS_MAX];
 	uint32_t fast; /* the guests that begin with fast fail-over */
 	uint32_t more_disks[GUESTS_MAX];
-	/* For those guests: the peer's mark as each side last saw it while it did not wait for one.
+	/*
+	 * For those guests: the highest mark on the peer that each side saw while it did not wait
+	 * for one. A restarted daemon can replay such a mark, but resumes only on a new claim.
 	 */
 	uint64_t known_marks[GUESTS_MAX][MIRROR_DISKS_MAX][2];
 };

@@ -121,8 +121,10 @@ static void tend(struct world *w, struct machine *host, const struct now *now, u
 	char mark[17];
 	if (side < 0 || !mirror_row(host, guest, disk, &row))
 		return;
-	if (w->mirrors.fast >> guest & 1 && mirror_state(w, pair, side, guest).connected)
-		w->mirrors.known_marks[guest][disk][side] = row.copies[1 - side].outdated;
+	uint64_t *known = &w->mirrors.known_marks[guest][disk][side];
+	if (w->mirrors.fast >> guest & 1 && mirror_state(w, pair, side, guest).connected &&
+	    row.copies[1 - side].outdated > *known)
+		*known = row.copies[1 - side].outdated;
 	enum drbd_task task = next_task(w, host, now, guest, &row);
 	node_id_format(row.copies[1 - side].outdated, mark);
 	if (task == DRBD_TASK_RESUME)
