@@ -84,6 +84,14 @@ static bool knows_a_running_member(const struct world *w, const struct machine *
 	return false;
 }
 
+/* Such a member cannot answer a seizure, whose refusal advises naming it dead. */
+static bool has_not_joined(const struct world *w, const struct machine *m)
+{
+	struct status_view status;
+	return m->state == MACHINE_UP && !operators_status(w, m, &status) &&
+	       (status.standing == STANDING_BLANK || status.standing == STANDING_JOINING);
+}
+
 /* The hosts take turns, because a refusal can advise seizing on another one. */
 static void seize(struct world *w)
 {
@@ -106,7 +114,8 @@ static void seize(struct world *w)
 	if (!operators_status(w, m, &status) || stranded_is_overtaken(w, m))
 		return;
 	for (const struct machine *gone = w->machines; gone < w->machines + w->count; gone++) {
-		if (administrator_gives_up(w, gone) && gossip_key(m->core, gone->id) != NULL)
+		if ((administrator_gives_up(w, gone) || has_not_joined(w, gone)) &&
+		    gossip_key(m->core, gone->id) != NULL)
 			dead[input.seize.dead_count++] = gone->id;
 	}
 	machine_input(w, m, &input);
