@@ -94,7 +94,7 @@ struct hello {
 	uint32_t wire_min, wire_max;
 	struct node_limits limits;
 	uint64_t log_length; /* the last index that this start found on its disk, plus 1; 0: not said */
-	bool without_ledger; /* The sender has applied no entry, so nobody can fetch the ledger from it. */
+	bool without_ledger; /* The sender has applied no entry, or cannot write to its store. */
 };
 
 struct welcome {

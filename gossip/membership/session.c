@@ -167,6 +167,12 @@ static struct node_limits own_limits(const struct gossip *g)
 	return (struct node_limits){g->settings.ledger_bytes, g->settings.members_max};
 }
 
+/* A ledger that is only in memory ends with the process, so no member may rely on it. */
+static bool lacks_stored_ledger(const struct gossip *g)
+{
+	return !g->settings.membership_only && (g->log.applied == 0 || g->store_failed || g->lease.disk_overdue);
+}
+
 static void send_hello(struct gossip *g, struct member *m, const struct way *by, uint64_t challenge)
 {
 	/* The header of a hello is not read: filled up, it keeps the welcome from being larger. */
@@ -174,7 +180,7 @@ static void send_hello(struct gossip *g, struct member *m, const struct way *by,
 	e.refutation = UINT64_MAX;
 	e.hello = (struct hello){g->durable.incarnation, challenge, g->settings.wire_min,
 	                         g->settings.wire_max, own_limits(g), g->rollback.loaded_last + 1,
-	                         g->log.applied == 0 && !g->settings.membership_only};
+	                         lacks_stored_ledger(g)};
 	emit_bare(g, m, by, &e, NULL, PACKET_PLAIN_MAX);
 }
 

@@ -39,7 +39,8 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 		              "goes on with the damaged one",
 		              refused,
 		              "no member with an intact ledger has called in the last minute. "
-		              "Start the other members and try again. "
+		              "Start the other members, make sure that they can write to their "
+		              "data folders, and try again. "
 		              "If they are running and the network works, remove this node there, "
 		              "reset it and join it again. "
 		              "If none has an intact ledger, restore a backup if you have one");

@@ -87,12 +87,15 @@ void observe_operations(struct world *w)
 	struct registry_row row;
 	if (!m || !m->engine.coupling)
 		return;
+	uint32_t malformed = 0;
 	for (uint32_t cursor = 0; gossip_registry_at(m->core, &cursor, &view);) {
 		if (!registry_row_decode(view.key, view.value, &arena, &room, &row))
-			world_violation(w, "ends", "the ledger has a malformed row");
+			malformed++;
 		else if (row.operation && !strcmp(row.operation->noun, "thing"))
 			look_at_open(w, m, row.operation);
 		else if (row.audit && !strcmp(row.audit->noun, "thing"))
 			look_at_ended(w, row.audit);
 	}
+	if (malformed > (w->administrator.accepted_damage ? 1 : 0))
+		world_violation(w, "ends", "the ledger has a malformed row");
 }

@@ -173,6 +173,7 @@ static void rejoin(struct world *w, struct machine *m)
 		return;
 	}
 	w->administrator.advise_at[m->index] = w->now + ADVISE_AGAIN;
+	w->administrator.accepted_damage |= refused;
 	observe_rolled_back(w, m);
 	if (!member)
 		w->observe.shown[m->index] = 0; /* It discards its ledger. */

@@ -17,6 +17,7 @@ struct machine;
 struct world;
 
 struct administrator {
+	bool accepted_damage; /* with `node rejoin --force`: the flipped row stays in the ledger */
 	bool called;
 	const struct machine *seizer; /* where `master seize` was last run */
 	instant seize_at;
