@@ -129,7 +129,7 @@ def cut_link_while_migrating(site):
 
 
 def migrate_on_classic_stack(site):
-    essaim(site, "drbd create r0 --legacy-stack --nodes a,b --on fast --size 8M")
+    essaim(site, "drbd create r0 --legacy-stack --nodes a,b --on fast --size 8M --vg stack")
     essaim(site, "vm create old --memory 16M --disk 4M@r0 --image /root/writer.raw --node a")
     site.refused("c", "vm set old --ha restart", "needs a fence")
     essaim(site, "vm start old")
@@ -137,6 +137,19 @@ def migrate_on_classic_stack(site):
     essaim(site, "vm migrate old --to b")
     await_writes(site["b"], "old")
     expect(counter(site["b"], "old", FOUND) == 0, "the guest did not boot again")
+    essaim(site, "vm stop old")
+
+
+def start_before_the_mapping(site):
+    """As just after a boot, b is Primary but has not mapped the stack's partition."""
+    def b_misses_the_group():
+        return "missing" in [report["state"] for report in site.essaim("c", "storage show r0", check=False)["seen"]]
+    device = site["b"].sh("drbdadm sh-dev r0").strip()
+    site["b"].sh(f"vgchange -an stack && kpartx -d -s {device}")
+    wait_for(b_misses_the_group, "b reports that the volume group is missing", step=1)
+    site["b"].sh(f"systemd-run --on-active=20 --timer-property=AccuracySec=1 kpartx -a -s {device}")
+    essaim(site, "vm start old")
+    await_writes(site["b"], "old")
     essaim(site, "vm stop old")
 
 
@@ -240,16 +253,11 @@ def boot_again(site):
     def healthy():
         pairs = essaim(site, "drbd list")["resources"]
         return len(pairs) == 5 and all(pair["verdict"] == "fine" and not pair["outdated"] for pair in pairs)
-
-    def stack_is_usable():
-        reports = site.essaim("c", "storage show r0", check=False).get("seen", [])
-        return [report["state"] for report in reports] == ["fine", "fine"]
     for words in ("vm stop web", "vm stop win", "vm set db --ha no"):
         essaim(site, words)
     site["a"].sh("nft delete table inet cut")
     site.boot("b")
     wait_for(healthy, "b brings everything up, and all copies are current", limit=400, step=3)
-    wait_for(stack_is_usable, "b promotes the classic stack and maps its partition", step=1)
     essaim(site, "vm start old")
     essaim(site, "vm stop old")
 
@@ -268,8 +276,9 @@ def power_cut(new_site):
     subprocess.run(["tune2fs", "-j", site["b"].disks[0]], check=True, capture_output=True)
     site.boot()
     site.at_once(prepare, "ab")
-    for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack, lose_a_generation,
-                 start_db, create_win, start_win, cut_power, boot_again, move_onto_mirror, shut_down):
+    for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack,
+                 start_before_the_mapping, lose_a_generation, start_db, create_win, start_win, cut_power, boot_again,
+                 move_onto_mirror, shut_down):
         part(site)
 
 

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_fence.h"
+#include "actions/storage/storage_reported.h"
+#include "actions/storage/storage_rows.h"
 #include "actions/vm/migration/vm_leave.h"
 
 static const struct vm_replicas *replicas_of(CONTEXT)
@@ -43,6 +45,21 @@ CHECK(vm_shares_replicas)
 	return is_live(context) ? vm_has_replicas(context, why) : STEP_SKIP;
 }
 
+/* The host maps the partition after the promotion. An unknown LVM state does not delay a start. */
+static enum step_verdict stack_is_mapped(CONTEXT, const struct drbd_row *stack,
+                                         struct step_why *why)
+{
+	struct storage_row storage;
+	if (!storage_find(context->view, stack->storage, &storage, NULL) ||
+	    strcmp(storage.group, stack->group) != 0 ||
+	    storage_reported(context->view, context->self, &storage).state != STORAGE_MISSING)
+		return STEP_OK;
+	return verdict_why(why, STEP_WAIT,
+	                   "LVM does not find the volume group '%s' here yet: "
+	                   "essaim storage show %s",
+	                   storage.group, storage.name);
+}
+
 /* A classic stack does not freeze, so its mark may come seconds after the link broke. */
 static enum step_verdict stack_is_ready(CONTEXT, const struct drbd_row *stack, struct step_why *why)
 {
@@ -61,7 +78,7 @@ static enum step_verdict stack_is_ready(CONTEXT, const struct drbd_row *stack, s
 		return verdict_why(why, STEP_FAILED,
 		                   "this copy of '%s' may be outdated: essaim drbd show %s",
 		                   stack->name, stack->name);
-	return STEP_OK;
+	return stack_is_mapped(context, stack, why);
 }
 
 CHECK(vm_may_promote)

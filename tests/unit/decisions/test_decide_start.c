@@ -5,6 +5,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/vm_choose.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/vm_ready.h"
 #include "tests/unit/decisions/fixtures/world.h"
 
@@ -223,12 +224,12 @@ static void one_unseen_storage_is_enough_to_wait(void **state)
 	assert_int_equal(vm_storages_observed(view, B, seen, &why), STEP_WAIT);
 }
 
-static void report_group(node_id node, const char *uuid)
+static void report_group(node_id node, const char *name, const char *uuid)
 {
 	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
-	static struct lvm_head head = {
-	    .state = INVENTORY_SEEN, .group_count = 1, .groups = {{.name = "san"}}};
+	static struct lvm_head head = {.state = INVENTORY_SEEN, .group_count = 1};
 	uint8_t value[1024];
+	say(head.groups[0].name, sizeof head.groups[0].name, "%s", name);
 	say(head.groups[0].uuid.text, sizeof head.groups[0].uuid.text, "%s", uuid);
 	size_t size =
 	    lvm_head_encode(&head, &(struct arena){memory, sizeof memory, 0}, value, sizeof value);
@@ -247,9 +248,9 @@ static void the_hosts_of_a_shared_group_must_see_the_same_one(void **state)
 		                                   .node_count = is("outsider") ? 2 : 0,
 		                                   .nodes = {A, B}});
 		need(NEED_DISK, 0, "/dev/san/web");
-		report_group(B, "one");
+		report_group(B, "san", "one");
 		if (!is("alone"))
-			report_group(C, is("same") ? "one" : "another");
+			report_group(C, "san", is("same") ? "one" : "another");
 		if (is("damaged"))
 			set_fact(B, FACT_KEY_LVM, text_bytes("x"));
 		assert_only_in("same alone outsider",
@@ -396,6 +397,27 @@ static void a_host_waits_for_its_guard_and_its_storage(void **state)
 	}
 }
 
+static void a_start_waits_until_the_classic_stack_is_mapped(void **state)
+{
+	FOR_VARIANTS("secondary unmapped mapped unreported")
+	{
+		begin();
+		struct drbd_row stack = mirror(web, DRBD_CLASSIC);
+		say(stack.group, sizeof stack.group, "vg1");
+		store_resource(&stack);
+		report_resource(
+		    A, side_of(is("secondary") ? "Secondary" : "Primary", "UpToDate", "UpToDate"));
+		if (!is("unreported"))
+			report_group(A, is("mapped") ? "vg1" : "system", "one");
+		struct operation_row *start = operation("start", web);
+		store_operation(start);
+		enum step_verdict verdict = vm_may_promote(
+		    &(struct step_context){view, start, .self = A, .memo = start->memo}, &why);
+		assert_int_equal(verdict, is("secondary unmapped") ? STEP_WAIT : STEP_SKIP);
+		assert_only_in("unmapped", says("essaim storage show mirror"));
+	}
+}
+
 /* ---- the choice ---- */
 
 static void the_host_with_the_least_load_is_chosen(void **state)
@@ -452,6 +474,7 @@ int main(void)
 	    cmocka_unit_test(during_an_upgrade_only_the_recorded_definition_moves),
 	    cmocka_unit_test(a_migration_starts_from_a_running_machine),
 	    cmocka_unit_test(a_host_waits_for_its_guard_and_its_storage),
+	    cmocka_unit_test(a_start_waits_until_the_classic_stack_is_mapped),
 	    cmocka_unit_test(the_host_with_the_least_load_is_chosen),
 	    cmocka_unit_test(without_a_host_the_first_reason_is_given),
 	};
