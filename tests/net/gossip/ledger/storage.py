@@ -95,7 +95,8 @@ def _(clusters):
         disk.thaw()
     wait_for(lambda: c[3].status().get("votes") is True, "it votes again after the thaw")
     c.wait_whole()
-    wait_for(lambda: c[3].ask("kv get", {"key": "meanwhile", "local": True})["value"] == "1", "it caught up")
+    c.wait_caught_up(3)
+    expect(c[3].ask("kv get", {"key": "meanwhile", "local": True})["value"] == "1", "it has the write that it missed")
     c[3].terminate()
     disk.remove()
 
