@@ -28,7 +28,7 @@ from soak_checks import check_copies, is_healthy, watch_reports  # noqa: E402
 from soak_container import ContainerSite  # noqa: E402
 from soak_faults import KINDS, Step, draw_schedule, format_schedule, parse_schedule  # noqa: E402
 from soak_guest import Acknowledgements  # noqa: E402
-from soak_site import WITNESS, SoakSite  # noqa: E402
+from soak_site import HOSTS, WITNESS, SoakSite  # noqa: E402
 from volatile_disk import check_that_power_cuts_lose_writes  # noqa: E402
 
 OVERLAP_S = 15  # from the last step of a round to the repair
@@ -101,6 +101,16 @@ def restore_devices(site: SoakSite) -> None:
             site[finding["about"]].try_(finding["command"].split("#")[0].replace("DEVICE", "/dev/vdb"))
 
 
+def describe_guest(site: SoakSite, guest: Acknowledgements) -> str:
+    """Tells a guest that hangs from a damaged disk, and from acknowledgements that do not arrive."""
+    monitor = "virsh -q -c qemu:///system qemu-monitor-command web --hmp"
+    script = (f"{monitor} 'info registers' | head -n 6; {monitor} 'info blockstats'; {monitor} 'info status'; "
+              "tail -n 5 /var/log/libvirt/qemu/web.log; "
+              f"dd if=$(drbdadm sh-ll-dev {site.resource}) iflag=direct bs=4k count=1 status=none | od -Ax -tx1 -N512")
+    hosts = [f"on {name}:\n{site[name].try_(script)[1]}" for name in HOSTS if site[name].answers()]
+    return "\n".join([f"last writes at {time.monotonic():.0f}: {guest.writes[-3:]}", *hosts])
+
+
 def await_health(site: SoakSite, guest: Acknowledgements, may_differ: bool = False) -> None:
     began = time.monotonic()
     consultation = began + DOCTOR_AFTER_S
@@ -108,6 +118,7 @@ def await_health(site: SoakSite, guest: Acknowledgements, may_differ: bool = Fal
     while not guest.violations and not is_healthy(site, guest):
         if time.monotonic() > began + HEALING_LIMIT_S:
             raise Failure(f"not healed within {HEALING_LIMIT_S} s\nmachine: {site.guest()}\nvolume: {site.volume()}\n"
+                          + f"{describe_guest(site, guest)}\n"
                           + "\n".join(f"{finding['code']}: {finding['what']}" for finding in findings(site)))
         if time.monotonic() > consultation:
             restore_devices(site)
