@@ -215,6 +215,7 @@ virt_sources = files(
   'virt/usage.c',
   'virt/watch.c',
   'virt/words.c',
+  'virt/write_error.c',
   'virt/write_image.c',
 )
 virt_sources += channel_sources + driver_sources
@@ -294,7 +295,7 @@ if libvirt.found()
     c_args: strict, dependencies: [virt, backup, libvirt_qemu],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
-  essaim_virt_hook = executable('essaim-virt-hook', 'virt/guard/hook.c', permit_sources,
+  essaim_virt_hook = executable('essaim-virt-hook', 'virt/guard/hook.c', 'virt/write_error.c', permit_sources,
     c_args: strict, dependencies: [actions, proto, jansson],
     install: true, install_dir: libexec)
   install_data('../../etc/libvirt-hook', rename: 'essaim', install_mode: 'rwxr-xr-x',

@@ -282,12 +282,32 @@ def power_cut(new_site):
         part(site)
 
 
-@case("drbd under a real guest: it outlives a bad sector on the last copy, and a failed write is reported", lasts=400)
+def attach_after_a_failed_write(site):
+    """The first flush of a disk would report a failure from before the guest had it."""
+    a = site["a"]
+
+    def fail_a_write():
+        with bad_block(a, "vg0-data", 100):
+            a.try_("dd if=/dev/zero of=/dev/vg0/data bs=4k seek=100 count=1; sync", limit=120)
+
+    essaim(site, "volume create fast/data 4M --node a")
+    fail_a_write()
+    expect(a.try_("sync /dev/vg0/data")[0] != 0, "Linux reports the failure to the next process that flushes")
+    fail_a_write()
+    essaim(site, "vm create spare --memory 16M --disk 4M@fast --node a")
+    essaim(site, "vm start spare")
+    essaim(site, "vm attach spare --volume fast/data")
+    expect(a.try_("sync /dev/vg0/data")[0] == 0, "no old failure is left for the guest")
+    essaim(site, "vm stop spare")
+
+
+@case("drbd under a real guest: it outlives a bad sector on the last copy, and a failed write is reported", lasts=450)
 def bad_sectors(new_site):
     site = new_site(count=3, whole="ab").boot()
     site.at_once(prepare, "ab")
     form(site)
     start_web(site)
+    attach_after_a_failed_write(site)
     a = site["a"]
     volume = a.sh("dmsetup ls | grep -o 'vg0-essaim[^[:space:]]*'").strip()
     site["b"].power_off()
@@ -298,6 +318,8 @@ def bad_sectors(new_site):
         await_writes(a, "web")
     with bad_block(a, volume, 0):
         found(site, "DRBD_WRITE_FAILED", "essaim vm stop web; essaim vm start web")
+        # QEMU no longer flushes, so Linux keeps the failure of its own write-back for the next process.
+        wait_for(lambda: a.sh("dmesg").count("drbd1000, logical block 0, lost") > 1, "a second write fails", 300, 3)
     essaim(site, "vm stop web")
     wait_for(lambda: a.try_("essaim vm start web --timeout 120s", limit=600)[0] == 0, "web starts", 300, 5)
     await_writes(a, "web")

@@ -13,6 +13,7 @@
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/survey.h"
+#include "node/hand/virt/write_error.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/shell.h"
 
@@ -322,6 +323,7 @@ static int plug(struct machine *m)
 		return VIRT_DONE;
 	if (vlan_build(node_get(node_child(device, "source"), "bridge")) != VIRT_DONE)
 		return VIRT_REFUSED;
+	write_error_clear(disk_source(device));
 	if (node_is(node_child(device, "target"), "bus", "scsi") &&
 	    !xpath(m->live, "//controller[@type='scsi']").found) {
 		do

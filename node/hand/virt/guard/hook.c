@@ -9,6 +9,8 @@
  * can say whether they run elsewhere by now. A person who knows may allow it once: by a file in /run, which is root's
  * and is gone after a boot.
  *
+ * Every start and incoming migration passes here, so it also clears old write errors of the disks (write_error.h).
+ *
  * Invariants
  *   1. It never calls libvirt, which waits for it.
  *   2. It does not wait longer than five seconds for the daemon.
@@ -18,7 +20,9 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/guard/permit.h"
+#include "node/hand/virt/write_error.h"
 
 struct asked {
 	const char *socket, *notes, *allowed, *name;
@@ -28,12 +32,16 @@ struct asked {
 
 /* ---- what libvirt tells ---- */
 
-static bool read_uuid(char out[VM_UUID_TEXT])
+static struct bytes read_xml(void)
 {
 	static char xml[1 << 20]; /* with its status libvirt's XML is much longer than what we keep */
+	return (struct bytes){(const uint8_t *)xml, fread(xml, 1, sizeof xml, stdin)};
+}
+
+static bool read_uuid(struct bytes xml, char out[VM_UUID_TEXT])
+{
 	static struct vm_definition read;
-	size_t size = fread(xml, 1, sizeof xml, stdin);
-	if (vm_definition_read((struct bytes){(const uint8_t *)xml, size}, &read) != NULL || !read.has_uuid)
+	if (vm_definition_read(xml, &read) != NULL || !read.has_uuid)
 		return false;
 	vm_uuid_text(&read.vm.uuid, out);
 	return true;
@@ -75,6 +83,12 @@ static int judge_alone(const struct asked *a)
 
 /* ---- all of it ---- */
 
+static void clear_write_error(void *context, const struct written_need *written)
+{
+	if (written->need.kind == NEED_DISK && !(written->need.flags & (NEED_READONLY | NEED_REMOVABLE)))
+		write_error_clear(written->need.source);
+}
+
 int main(int argc, char **argv)
 {
 	struct asked a = {.socket = PERMIT_SOCKET, .notes = "/var/lib/essaim/vm.notes", .allowed = "/run/essaim.start."};
@@ -91,8 +105,13 @@ int main(int argc, char **argv)
 	if (!a.incoming && (i + 1 >= argc || strcmp(argv[i + 1], "prepare") != 0))
 		return 0; /* all else is no start */
 	a.name = argv[i];
-	if (strchr(a.name, '/') != NULL || !read_uuid(a.uuid))
+	struct bytes xml = read_xml();
+	if (strchr(a.name, '/') != NULL || !read_uuid(xml, a.uuid))
 		return 0; /* it cannot be one of ours */
 	int code = permit_ask(a.socket, a.uuid, a.incoming);
-	return code < 0 ? judge_alone(&a) : code;
+	if (code < 0)
+		code = judge_alone(&a);
+	if (code == 0)
+		vm_needs_walk(xml, clear_write_error, NULL);
+	return code;
 }
