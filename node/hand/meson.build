@@ -42,6 +42,7 @@ drbd_sources = files(
   'drbd/bad_request.c', 'drbd/bad_sector.c',
   'drbd/bad_sector_peer.c',
   'drbd/connection.c',
+  'drbd/device_lock.c',
   'drbd/guest_freezer.c',
   'drbd/io_errors.c',
   'drbd/last_copy.c',

@@ -193,6 +193,7 @@ bool bad_sector_finish(const struct resource *resource)
 
 void fail_bad_requests(const struct resource *resource, const struct bad_blocks *bad)
 {
+	require_unlocked_device(resource);
 	marker_set(resource, ISOLATED);
 	attach_through_mappings(resource, bad);
 	sleep_ms(SETTLE_MS); /* DRBD repeats the request, and its readable parts complete. */

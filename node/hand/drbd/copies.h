@@ -105,6 +105,11 @@ bool state_is_verifying(const struct resource_state *state);
 /* The bytes that a running verification has compared; 0 if the kernel does not say. */
 uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state);
 
+/* ---- device_lock.c ---- */
+
+/* Call this just before an attachment. It refuses if that would deadlock with sync(2). */
+void require_unlocked_device(const struct resource *resource);
+
 /* ---- build.c and clone.c ---- */
 
 int create_empty_copy(const struct resource *resource, char **arguments);

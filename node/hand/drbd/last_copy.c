@@ -52,6 +52,7 @@ void last_copy_restart(const struct resource *resource)
 	disconnect(resource);
 	if (!last_copy_waits(resource))
 		return;
+	require_unlocked_device(resource);
 	/* No request uses a Consistent disk. The command returns while the disk is still Failed. */
 	run(WORDS("drbdsetup", "detach", resource->minor, "--force"));
 	instant until = monotonic_now() + DETACH_PATIENCE;

@@ -343,6 +343,7 @@ void resource_attach(const struct resource *resource, const struct drbd_local *l
 		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
 	last_copy_prepare_attachment(resource);
 	require_moving_requests(resource);
+	require_unlocked_device(resource);
 	run(WORDS("drbdadm", "attach", resource->row.name));
 	/* The other host must finish its claim before it meets a split brain. */
 	if (disconnects && !local->refused)
