@@ -85,8 +85,9 @@ static int judge_alone(const struct asked *a)
 
 static void clear_write_error(void *context, const struct written_need *written)
 {
-	if (written->need.kind == NEED_DISK && !(written->need.flags & (NEED_READONLY | NEED_REMOVABLE)))
-		write_error_clear(written->need.source);
+	const struct vm_need *need = &written->need;
+	if ((need->kind == NEED_DISK || need->kind == NEED_NVRAM) && !(need->flags & (NEED_READONLY | NEED_REMOVABLE)))
+		write_error_clear(need->source);
 }
 
 int main(int argc, char **argv)
