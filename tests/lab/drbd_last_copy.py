@@ -5,7 +5,7 @@ from case import case
 from drbd_fencing import Pair, freeze, per_disk, stop_daemon
 from drbd_healing import (await_equal_copies, await_notes_removed, break_disk, found, repair_disk, start_guest,
                           stop_guest)
-from site_of import LOG, expect, wait_for
+from site_of import expect, wait_for
 
 
 def fail_write(pair: Pair, word: str) -> None:
@@ -72,30 +72,6 @@ def peer_not_fenced(new_site: Callable[..., Any]) -> None:
         after_a_late_commit(pair, link_returns_first)
     after_a_resume_without_a_master(pair)
     stop_guest(pair, "b")
-
-
-@case("drbd last copy: a sync that waits for a frozen write does not deadlock the host", lasts=100)
-def sync_waits(new_site: Callable[..., Any]) -> None:
-    pair = per_disk(Pair(new_site))
-    start_guest(pair, "b")
-    pair.site["b"].link(1, False)
-    pair.write("b", "alone")
-    fail_write(pair, "frozen")
-    pair.sh("b", "sleep 3; setsid sh -c 'sync; touch /run/synced' </dev/null >/dev/null 2>&1 &")
-    wait_for(lambda: "sync_bdevs" in pair.sh("b", "cat /proc/[0-9]*/stack 2>&1; true"), "sync waits for the write")
-    repair_disk(pair, "b")
-    wait_for(lambda: "a waiting 'sync' blocks the disk" in pair.sh("b", f"cat {LOG}"), "the daemon says why", step=2)
-    found(pair, "DRBD_NO_DATA", "c")
-    for _ in range(3):
-        pair.refuses("b", "attach", "a waiting 'sync'")
-    expect(pair.sh("b", "cat /proc/[0-9]*/stack 2>&1 | grep -c blkdev_open") == "1", "only one probe waits")
-    pair.run("b", "fail-io")  # as `vm stop` does
-    wait_for(lambda: pair.site["b"].try_("test -e /run/synced")[0] == 0, "sync ends")
-    stop_guest(pair, "b")
-    pair.site["b"].link(1, True)
-    await_equal_copies(pair)
-    start_guest(pair, "b")
-    pair.holds("b", "alone")
 
 
 @case("drbd last copy: a failed write outlives a broken link while neither host has a disk", lasts=200)

@@ -152,6 +152,7 @@ static void release_held_read(const struct resource *resource)
 void hold_bad_read(const struct resource *resource, const struct bad_blocks *bad,
                    const struct drbd_local *local)
 {
+	require_unlocked_device(resource);
 	marker_set(resource, HOLDING);
 	resource_prepare_disk(resource, local);
 	if (drbd_attaches_disconnected(local))
@@ -180,6 +181,7 @@ bool bad_sector_finish(const struct resource *resource)
 	suspend_and_release(resource);
 	run_try(WORDS("drbdsetup", "resource-options", name, "--on-no-data-accessible=suspend-io"),
 	        &up);
+	require_unlocked_device(resource);
 	/* A forced detachment would abort the requests that were held. */
 	mapper_suspend(mapping(resource, "good"));
 	mapper_resume(mapping(resource, "good"));

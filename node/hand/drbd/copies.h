@@ -88,6 +88,7 @@ struct resource_state state_next(const struct resource *resource);
 /* For DRBD 8.4. It also answers while the disk holds up drbdsetup. True if the resource is down. */
 bool glance_is_suspended(const struct resource *resource);
 bool glance_is_cut_off(const struct resource *resource);
+bool glance_has_lost_disk(const struct resource *resource);
 /*
  * Call this just before an attachment or a resize. Unless I/O is frozen already, DRBD 8.4 then
  * waits for the open requests under a lock that every drbdsetup needs. If a dead link freezes those
@@ -107,8 +108,10 @@ uint64_t verified_bytes(const struct resource *resource, const struct resource_s
 
 /* ---- device_lock.c ---- */
 
-/* Call this just before an attachment. It refuses if that would deadlock with sync(2). */
+/* Refuses if an attachment or a detachment would deadlock with sync(2). Call it just before. */
 void require_unlocked_device(const struct resource *resource);
+/* Refuses if sync(2) holds up the release of a failed disk. Any change of state would then hang. */
+void require_releasable_disk(const struct resource *resource);
 
 /* ---- build.c and clone.c ---- */
 

@@ -1,11 +1,12 @@
 /*
- * device_lock.c: keeps an attachment from deadlocking with sync(2).
+ * device_lock.c: keeps attachments and detachments from deadlocking with sync(2).
  *
  * While sync(2) waits for a frozen write, it holds the lock that an open of the device takes.
- * Before Linux 6.9, an attachment waits for that lock too, under the one that every drbdsetup
- * needs. Nothing can then end the write, and the host must be reset.
+ * Before Linux 6.9, DRBD needs that lock to take or release a disk. A command that waits for this
+ * blocks every other drbdsetup, so no volume of the host could be changed until it is reset.
  */
 #include <fcntl.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/utsname.h>
@@ -51,10 +52,34 @@ static bool open_returns(const struct resource *resource)
 	return false;
 }
 
+static bool is_locked(const struct resource *resource)
+{
+	return module_version() == 8 && glance_is_suspended(resource) && kernel_is_affected() &&
+	       !open_returns(resource);
+}
+
+static bool holds_disk(const struct resource *resource)
+{
+	char pattern[64];
+	glob_t disks = {0};
+	say(pattern, sizeof pattern, "/sys/block/drbd%s/slaves/*", resource->minor);
+	bool holds = glob(pattern, GLOB_ERR, NULL, &disks) != GLOB_NOMATCH;
+	globfree(&disks);
+	return holds;
+}
+
 void require_unlocked_device(const struct resource *resource)
 {
-	if (module_version() == 8 && glance_is_suspended(resource) && kernel_is_affected() &&
-	    !open_returns(resource))
-		refuse("a waiting 'sync' blocks the disk until its machine is stopped: essaim vm "
-		       "list");
+	if (!is_locked(resource))
+		return;
+	if (holds_disk(resource))
+		refuse("a waiting 'sync' keeps DRBD from releasing the disk; if the volume stays "
+		       "frozen, move the other machines away and reset this host: essaim vm list");
+	refuse("a waiting 'sync' blocks the disk until its machine is stopped: essaim vm list");
+}
+
+void require_releasable_disk(const struct resource *resource)
+{
+	if (glance_has_lost_disk(resource) && holds_disk(resource))
+		require_unlocked_device(resource);
 }

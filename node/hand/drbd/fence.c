@@ -138,6 +138,7 @@ struct drbd_local resource_lock(const struct resource *resource)
 {
 	resource_unlock();
 	held_lock = lock_file(resource->row.name, "lock");
+	require_releasable_disk(resource);
 	return drbd_local_of(resource_report(resource->row.name));
 }
 

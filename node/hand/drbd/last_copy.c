@@ -66,5 +66,6 @@ void last_copy_restart(const struct resource *resource)
 	}
 	resource_prepare_disk(resource, &local);
 	record_outdated_peer(resource);
+	require_unlocked_device(resource);
 	run(WORDS("drbdadm", "attach", resource->row.name));
 }

@@ -216,8 +216,10 @@ static int fail_io(const struct resource *resource, char **arguments)
 	marker_set(resource, DETACHED);
 	if (!local.standalone)
 		run(WORDS("drbdadm", "disconnect", "--force", name));
-	if (!local.diskless)
+	if (!local.diskless) {
+		require_unlocked_device(resource);
 		run(WORDS("drbdadm", "detach", "--force", name));
+	}
 	run(WORDS("drbdadm", "resume-io", name));
 	return DRBD_EXIT_DONE;
 }

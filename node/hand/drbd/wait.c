@@ -98,6 +98,14 @@ bool glance_is_cut_off(const struct resource *resource)
 	return !glance.runs && strcmp(glance.roles, "ro:Primary/Unknown") == 0;
 }
 
+bool glance_has_lost_disk(const struct resource *resource)
+{
+	struct glance glance;
+	glance_at(resource, &glance);
+	return strstr(glance.disks, "ds:Failed/") != NULL ||
+	       strstr(glance.disks, "ds:Diskless/") != NULL;
+}
+
 void require_moving_requests(const struct resource *resource)
 {
 	instant until = monotonic_now() + REQUEST_PATIENCE;
