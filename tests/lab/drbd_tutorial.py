@@ -13,7 +13,7 @@ from pathlib import Path
 from case import case
 from degraded_site import bad_block
 from machines_real import running
-from site_of import expect, wait_for
+from site_of import Failure, expect, wait_for
 from uefi_tpm import UNUSED_BLOCK, VARIABLES, endorsement_key, prepare_host
 
 NEEDS_WHOLE_IMAGE = True
@@ -53,7 +53,13 @@ def counter(host, guest, address):
 
 def await_writes(host, guest):
     before = counter(host, guest, COMPLETED)
-    wait_for(lambda: counter(host, guest, COMPLETED) > before + 3, f"{guest} writes on {host.name}", limit=300, step=3)
+    try:
+        wait_for(lambda: counter(host, guest, COMPLETED) > before + 3, f"{guest} writes on {host.name}", 300, 3)
+    except Failure as failure:  # This tells a guest that has crashed from a disk that fails or hangs.
+        queries = ("info status", "info blockstats", "info registers", f"xp /2hu {FOUND}", "xp /1hu 0x8000")
+        state = "".join(host.try_(f"{VIRSH} qemu-monitor-command {guest} --hmp '{query}' | head -n 6", limit=120)[1]
+                        for query in queries)
+        raise Failure(f"{failure}; its counter was {before}\n{state}") from None
 
 
 def resource(host, volume):
