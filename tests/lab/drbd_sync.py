@@ -5,7 +5,7 @@ from case import case
 from drbd_fencing import Pair, freeze, per_disk
 from drbd_healing import await_equal_copies, break_disk, found, repair_disk, start_guest, stop_guest
 from drbd_last_copy import fail_write
-from site_of import LOG, expect, wait_for
+from site_of import expect, wait_for
 
 STACKS = "cat /proc/[0-9]*/stack 2>&1"
 
@@ -45,7 +45,7 @@ def after_the_disk_is_released(pair: Pair) -> None:
     begin_sync(pair)
     repair_disk(pair, "b")
     if has_the_deadlock(pair):
-        wait_for(lambda: "a waiting 'sync' blocks the disk" in pair.sh("b", f"cat {LOG}"), "the log says why", step=2)
+        wait_for(lambda: "blkdev_open" in pair.sh("b", f"{STACKS}; true"), "the daemon probes the device", step=2)
         found(pair, "DRBD_NO_DATA", "c")
         for _ in range(3):
             pair.refuses("b", "attach", "until its machine is stopped")
