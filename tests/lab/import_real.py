@@ -79,8 +79,10 @@ def start(new_site: Any) -> EverydaySite:
 
 
 def install_lxc(lab: EverydaySite) -> None:
+    """The package restarts essaimd, which refuses commands for guests until it has listed them again."""
     lab.b.put("/root/lxc.deb", packages.of_a_host("essaim-lxc")["essaim-lxc"])
     lab.b.sh("dpkg -i /root/lxc.deb", limit=300)
+    wait_for(lambda: "seen" in [node["libvirt"] for node in lab.essaim("vm list", on="b")["nodes"]], "libvirt", 300, 2)
 
 
 @case("import: machines and containers from a pipe and from LVM, onto LVM, a thin pool and DRBD", lasts=900)
