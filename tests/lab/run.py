@@ -94,6 +94,15 @@ def run_all(sentences, jobs, more):
     return ends
 
 
+def needs_whole_image(scenario) -> bool:
+    return hasattr(sys.modules[scenario.function.__module__], "NEEDS_WHOLE_IMAGE")
+
+
+def runs_alone(scenario) -> bool:
+    """Whole hosts that share a core miss the product's own deadlines, such as the longest pause of a snapshot."""
+    return scenario.alone or (needs_whole_image(scenario) and len(os.sched_getaffinity(0)) < 4)
+
+
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[1])
     parser.add_argument("--all", action="store_true", help="every scenario, not the smoke only")
@@ -122,7 +131,7 @@ def main():
         return 0
     try:
         image.base()  # these need the outer network, so before the namespaces
-        if any(hasattr(sys.modules[c.function.__module__], "NEEDS_WHOLE_IMAGE") for c in chosen):
+        if any(map(needs_whole_image, chosen)):
             image.whole()
         for cached in (container_template, tutorial_image):
             if any(hasattr(sys.modules[c.function.__module__], cached.__name__) for c in chosen):
@@ -135,7 +144,8 @@ def main():
         return 77
     with tempfile.TemporaryDirectory(prefix="essaim-lab-packages-") as os.environ[packages.SHARED]:
         ends = [end for alone, jobs in ((False, max(1, asked.jobs)), (True, 1))
-                for end in run_all([c.sentence for c in chosen if c.alone == alone], jobs, ["--keep"] * asked.keep)]
+                for end in run_all([c.sentence for c in chosen if runs_alone(c) == alone], jobs,
+                                   ["--keep"] * asked.keep)]
     print(f"{ends.count(True)} passed, {ends.count(False)} failed, 0 skipped")
     return 0 if chosen and all(ends) else 1
 
