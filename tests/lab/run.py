@@ -100,7 +100,8 @@ def needs_whole_image(scenario) -> bool:
 
 def runs_alone(scenario) -> bool:
     """Whole hosts that share a core miss the product's own deadlines, such as the longest pause of a snapshot."""
-    return scenario.alone or (needs_whole_image(scenario) and len(os.sched_getaffinity(0)) < 4)
+    whole = needs_whole_image(scenario) or hasattr(sys.modules[scenario.function.__module__], tutorial_image.__name__)
+    return scenario.alone or (whole and len(os.sched_getaffinity(0)) < 4)
 
 
 def arguments():
