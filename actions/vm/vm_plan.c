@@ -34,16 +34,15 @@ static int node_serves(const struct plan_context *context, const struct engine_m
 			say_more(why->text, sizeof why->text, "a guest on shared storage can leave a dead host: essaim help vm migrate");
 		return -EHOSTUNREACH;
 	}
-	switch (vm_driver_of(context->view, node->id, vm_is_container(guest))) {
+	enum inventory_state state = vm_driver_of(context->view, node->id, vm_is_container(guest));
+	switch (state) {
 	case INVENTORY_SEEN:
 		return 0;
 	case INVENTORY_NONE:
-		verdict_why(why, STEP_FAILED, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system",
-		            node->name);
-		break;
 	case INVENTORY_UNKNOWN:
 	case INVENTORY_STUCK:
-		verdict_why(why, STEP_FAILED, "libvirt does not answer on '%s', or essaim-hand has stopped: there, systemctl status libvirtd essaim-hand", node->name);
+		vm_driver_explain(state, vm_is_container(guest), node->name, why->text, sizeof why->text);
+		why->cause = CAUSE_OTHER;
 		break;
 	case INVENTORY_BLIND:
 	case INVENTORY_STATES:

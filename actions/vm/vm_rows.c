@@ -112,6 +112,20 @@ enum inventory_state vm_driver_of(const struct engine_view *view, node_id node, 
 	return container && head.containers_seen ? INVENTORY_SEEN : head.state;
 }
 
+void vm_driver_explain(enum inventory_state state, bool container, const char *node, char *why, size_t size)
+{
+	if (state == INVENTORY_NONE && container)
+		say(why, size, "'%s' runs no containers: there, apt install essaim-lxc", node);
+	else if (state == INVENTORY_NONE)
+		say(why, size, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node);
+	else if (container)
+		say(why, size, "'%s' does not report its containers: wait if essaim has just started; "
+		               "otherwise, there, systemctl status essaim-hand", node);
+	else
+		say(why, size, "libvirt does not answer on '%s', or essaim-hand has stopped or only just started: "
+		               "there, systemctl status libvirtd essaim-hand", node);
+}
+
 int vm_driver_check(const struct engine_view *view, const struct engine_member *node, const struct vm_uuid *uuid, struct step_why *why)
 {
 	struct vm_head head;
@@ -119,9 +133,10 @@ int vm_driver_check(const struct engine_view *view, const struct engine_member *
 	/* The callers have their own words for a host that does not report. */
 	if (!told || (head.state != INVENTORY_SEEN && head.state != INVENTORY_NONE) || (container ? head.has_lxc : !head.lacks_virt))
 		return 0;
-	if (why != NULL)
-		verdict_why(why, STEP_FAILED, container ? "'%s' runs no containers: there, apt install essaim-lxc"
-		                                        : "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node->name);
+	if (why != NULL) {
+		vm_driver_explain(INVENTORY_NONE, container, node->name, why->text, sizeof why->text);
+		why->cause = CAUSE_OTHER;
+	}
 	return -EHOSTUNREACH;
 }
 

@@ -34,6 +34,8 @@ int refuse_unknown_vm(const struct engine_view *view, const char *name, struct s
 enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node);
 /* The same for one kind of guest: a host goes on reporting its containers while its libvirt does not answer. */
 enum inventory_state vm_driver_of(const struct engine_view *view, node_id node, bool container);
+/* Why `node` takes no command for this kind of guest. `state` is INVENTORY_NONE, INVENTORY_UNKNOWN or INVENTORY_STUCK. */
+void vm_driver_explain(enum inventory_state state, bool container, const char *node, char *why, size_t size);
 /* Has that node the driver for this kind of guest? 0, or -errno with the reason. `why` may be NULL. */
 int vm_driver_check(const struct engine_view *view, const struct engine_member *node, const struct vm_uuid *uuid, struct step_why *why);
 /* Has that node's host such a bridge? True, too, if it does not say. For a VLAN's bridge: has it reported that it can build it? */

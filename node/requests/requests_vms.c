@@ -78,12 +78,7 @@ static bool is_silent(struct body *body, const struct member_view *node, bool co
 	struct now now;
 	body_clock_read(&now);
 	enum inventory_state state = vm_driver_of(engine_body_view(body->engine, &now), node->id, container);
-	if (state == INVENTORY_NONE && container)
-		snprintf(why, size, "'%s' runs no containers: there, apt install essaim-lxc", node->name);
-	else if (state == INVENTORY_NONE)
-		snprintf(why, size, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node->name);
-	else
-		snprintf(why, size, "libvirt does not answer on '%s', or essaim-hand has stopped: there, systemctl status libvirtd essaim-hand", node->name);
+	vm_driver_explain(state, container, node->name, why, size);
 	return state == INVENTORY_NONE || state == INVENTORY_UNKNOWN || state == INVENTORY_STUCK;
 }
 

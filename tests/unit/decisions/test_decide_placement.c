@@ -7,6 +7,7 @@
 #include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/migration/vm_choose.h"
+#include "actions/vm/vm_plan.h"
 #include "proto/text/arguments.h"
 #include "proto/text/text.h"
 #include "tests/unit/decisions/fixtures/daemon.h"
@@ -316,6 +317,24 @@ static void a_new_machine_needs_its_storages_bridges_and_memory(void **state)
 	assert_true(!suits(B, "{}", MIB) && says("not reported its memory"));
 }
 
+static void a_refusal_names_the_report_that_the_guest_needs(void **state)
+{
+	FOR_VARIANTS("machine container reported-container")
+	{
+		begin();
+		if (!is("machine"))
+			vm_uuid_mark_container(&web->uuid);
+		hosts[B].libvirt.containers_seen = !is("container");
+		set_libvirt(B, INVENTORY_UNKNOWN);
+		why.text[0] = '\0';
+		int status = vm_host_named(&(struct plan_context){.view = view}, "b", &web->uuid,
+		                           &(struct engine_member){0}, &why);
+		assert_only_in("reported-container", status == 0);
+		assert_only_in("machine", says("libvirt"));
+		assert_only_in("container", says("'b' does not report its containers"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -332,6 +351,7 @@ int main(void)
 	    cmocka_unit_test(a_machine_on_its_way_takes_memory_only_if_it_will_run),
 	    cmocka_unit_test(a_creation_counts_machines_that_are_off_or_being_created),
 	    cmocka_unit_test(a_new_machine_needs_its_storages_bridges_and_memory),
+	    cmocka_unit_test(a_refusal_names_the_report_that_the_guest_needs),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
