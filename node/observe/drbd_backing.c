@@ -62,6 +62,40 @@ static bool stack_hangs(uint32_t minor, struct backing_progress *progress)
 	return hangs;
 }
 
+/* Whether I/O runs, and no request is at the disk or at the peer. DRBD 9 does not say. */
+static bool waits_for_nothing(uint32_t minor)
+{
+	char start[24], line[LINE_SIZE];
+	bool found = false;
+	FILE *in = fopen("/proc/drbd", "re");
+	if (in == NULL)
+		return false;
+	say(start, sizeof start, "%2u: cs:", minor);
+	while (!found && fgets(line, sizeof line, in) != NULL)
+		found = strncmp(line, start, strlen(start)) == 0;
+	bool idle = found && strrchr(line, ' ')[1] == 'r' && fgets(line, sizeof line, in) != NULL &&
+	            strstr(line, " lo:0 pe:0 ") != NULL && strstr(line, " ap:0 ") == NULL;
+	fclose(in);
+	return idle;
+}
+
+/*
+ * DRBD 8.4 never ends a flush that its disk completes while I/O is suspended, because it resumes
+ * only the requests in its transfer log, and that log has no flushes.
+ */
+static bool has_lost_request(uint32_t minor, struct disk_progress *progress)
+{
+	char folder[40];
+	say(folder, sizeof folder, "/sys/block/drbd%u", minor);
+	bool hangs = device_hangs(folder, progress);
+	bool waits =
+	    progress->samples_waited[DISK_READS] > 0 || progress->samples_waited[DISK_WRITES] > 0;
+	if (!waits || waits_for_nothing(minor))
+		return hangs;
+	*progress = (struct disk_progress){0};
+	return false;
+}
+
 /* ZFS does not count a flush that waits, and the pool's idle volumes are as unusable. */
 static bool is_in_suspended_pool(const char *backing)
 {
@@ -77,5 +111,6 @@ static bool is_in_suspended_pool(const char *backing)
 bool drbd_backing_hangs(const struct drbd_volume *volume, struct backing_progress *progress)
 {
 	bool hangs = stack_hangs(volume->minor, progress) || is_in_suspended_pool(volume->backing);
+	hangs |= has_lost_request(volume->minor, &progress->drbd);
 	return hangs && strcmp(volume->disk, "Diskless") != 0;
 }

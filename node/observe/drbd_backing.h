@@ -12,10 +12,10 @@
 
 /* Zeroed at first. */
 struct backing_progress {
-	struct disk_progress devices[BACKING_DEVICES_MAX];
+	struct disk_progress drbd, devices[BACKING_DEVICES_MAX];
 };
 
-/* Takes one sample for `progress`. */
+/* Takes one sample for `progress`. A request that DRBD has lost counts too. */
 bool drbd_backing_hangs(const struct drbd_volume *volume, struct backing_progress *progress);
 
 #endif

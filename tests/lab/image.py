@@ -29,7 +29,7 @@ PROGRAMS = ("/sbin/lvm", "/sbin/dmsetup", "/sbin/kpartx", "/sbin/thin_check", "/
 MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "dm-mod", "dm-snapshot", "dm-thin-pool",
            "dm-mirror", "loop", "drbd", "nf_tables", "ext4", "xfs", "nfsd", "nfsv4", "softdog",
            "crc32c_generic", "sch_tbf", "bridge", "veth", "fuse", "tun", "8021q", "bonding", "vfio",
-           "vfio_iommu_type1", "vfio-pci", "rbd")
+           "vfio_iommu_type1", "vfio-pci", "rbd", "dm-delay")
 # A whole Debian, for what only systemd and dpkg can show: what it has beside the packages above.
 WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-extra-2.1-7", "libsodium23",
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",

@@ -13,7 +13,7 @@ mkdir -p /run/lock /run/drbd /run/lvm /var
 [ -e /var/run ] || ln -s /run /var/run
 [ -e /var/lock ] || ln -s /run/lock /var/lock
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
-for module in virtio_pci virtio_console virtio_blk virtio_net dm-mod; do
+for module in virtio_pci virtio_console virtio_blk virtio_net dm-mod dm-delay; do
 	modprobe $module
 done
 for word in $(cat /proc/cmdline); do

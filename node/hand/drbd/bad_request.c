@@ -7,11 +7,13 @@
  *
  *     DRBD --> NAME-disk --+-- bad blocks --> NAME-bad (errors)
  *                          +-- other data --> NAME-good --> the backing volume
- *                          +-- metadata -------------------> the backing volume
+ *                          +-- metadata and flushes -------> the backing volume
  *
  * With both lower devices suspended, the users of the volume wait for their requests and send no
  * new ones. NAME-bad is resumed alone, and DRBD is suspended again as soon as that request has
  * failed. The guest is frozen for this moment, so that it cannot react to the error too early.
+ *
+ * Flushes are not held, because DRBD 8.4 loses one that completes while I/O is suspended.
  *
  * If the Primary is the other host, NAME-bad only holds its read for a while; see
  * bad_sector_peer.c.
@@ -19,6 +21,7 @@
  * Invariant: the marker ISOLATED or HOLDING exists until the backing volume is attached directly
  * again, and bad_sector_finish continues from any point.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -56,15 +59,17 @@ static void attach_through_mappings(const struct resource *resource, const struc
 	if (!metadata_find(resource, &metadata) || stat(metadata.disk, &backing) != 0)
 		fail("cannot read the metadata on %s", resource->own->backing);
 	uint64_t end = metadata.superblock + BITMAP_BLOCK;
-	dev_t errors = mapper_create(mapping(resource, "bad"), &(struct mapper_range){end, 0}, 1);
-	dev_t good = mapper_create(mapping(resource, "good"),
-	                           &(struct mapper_range){end, backing.st_rdev}, 1);
+	dev_t disk = backing.st_rdev;
+	dev_t errors =
+	    mapper_create(mapping(resource, "bad"), &(struct mapper_range){end, 0, 0}, 1);
+	dev_t good =
+	    mapper_create(mapping(resource, "good"), &(struct mapper_range){end, disk, 0}, 1);
 	for (size_t i = 0; i < bad->count; i++) {
-		ranges[count++] = (struct mapper_range){bad->offsets[i], good};
-		ranges[count++] = (struct mapper_range){bad->offsets[i] + BITMAP_BLOCK, errors};
+		ranges[count++] = (struct mapper_range){bad->offsets[i], good, disk};
+		ranges[count++] = (struct mapper_range){bad->offsets[i] + BITMAP_BLOCK, errors, 0};
 	}
-	ranges[count++] = (struct mapper_range){metadata.bitmap, good};
-	ranges[count++] = (struct mapper_range){end, backing.st_rdev};
+	ranges[count++] = (struct mapper_range){metadata.bitmap, good, disk};
+	ranges[count++] = (struct mapper_range){end, disk, 0};
 	say(path, sizeof path, "/dev/dm-%u",
 	    minor(mapper_create(mapping(resource, "disk"), ranges, count)));
 	say(size, sizeof size, "--size=%llus", (unsigned long long)metadata.size / 512);
@@ -193,6 +198,16 @@ bool bad_sector_finish(const struct resource *resource)
 	return true;
 }
 
+/* A disk completes its flushes in order. An error is left for DRBD to find. */
+static void await_flushes(const struct resource *resource)
+{
+	int fd = open(resource->own->backing, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0) {
+		fsync(fd);
+		close(fd);
+	}
+}
+
 void fail_bad_requests(const struct resource *resource, const struct bad_blocks *bad)
 {
 	require_unlocked_device(resource);
@@ -204,5 +219,6 @@ void fail_bad_requests(const struct resource *resource, const struct bad_blocks 
 	mapper_suspend(mapping(resource, "good"));
 	guests_freeze(resource);
 	sleep_ms(SETTLE_MS);
+	await_flushes(resource);
 	bad_sector_finish(resource);
 }

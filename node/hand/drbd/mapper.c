@@ -47,6 +47,42 @@ static void check(int error, const char *action, const char *name)
 		fail("cannot %s the mapping %s: %s", action, name, strerror(error));
 }
 
+/* Only dm-delay has a device of its own for flushes. All its delays are 0. */
+static void set_target(uint32_t at, const struct mapper_range *range, bool has_delay)
+{
+	struct dm_target_spec *spec = &request.targets[at].spec;
+	char *parameters = request.targets[at].parameters, below[48];
+	size_t size = sizeof request.targets[at].parameters;
+	say(below, sizeof below, "%u:%u %llu", major(range->below), minor(range->below),
+	    spec->sector_start);
+	if (range->below == 0) {
+		say(spec->target_type, sizeof spec->target_type, "error");
+	} else if (range->flushed == 0 || !has_delay) {
+		say(spec->target_type, sizeof spec->target_type, "linear");
+		say(parameters, size, "%s", below);
+	} else {
+		say(spec->target_type, sizeof spec->target_type, "delay");
+		say(parameters, size, "%s 0 %s 0 %u:%u %llu 0", below, below, major(range->flushed),
+		    minor(range->flushed), spec->sector_start);
+	}
+}
+
+static int load(const char *name, const struct mapper_range *ranges, size_t count, bool has_delay)
+{
+	begin(name, 0);
+	for (uint64_t i = 0, start = 0; i < count; start = ranges[i++].end) {
+		if (ranges[i].end == start)
+			continue;
+		uint32_t at = request.head.target_count++;
+		request.targets[at].spec =
+		    (struct dm_target_spec){.sector_start = start / 512,
+		                            .length = (ranges[i].end - start) / 512,
+		                            .next = sizeof request.targets[0]};
+		set_target(at, &ranges[i], has_delay);
+	}
+	return submit(DM_TABLE_LOAD);
+}
+
 dev_t mapper_create(const char *name, const struct mapper_range *ranges, size_t count)
 {
 	begin(name, 0);
@@ -54,23 +90,8 @@ dev_t mapper_create(const char *name, const struct mapper_range *ranges, size_t 
 	say(request.head.uuid, sizeof request.head.uuid, "LVM-%s", name);
 	check(submit(DM_DEV_CREATE), "create", name);
 	dev_t device = request.head.dev;
-	begin(name, 0);
-	for (uint64_t i = 0, start = 0; i < count; start = ranges[i++].end) {
-		if (ranges[i].end == start)
-			continue;
-		uint32_t at = request.head.target_count++;
-		struct dm_target_spec *spec = &request.targets[at].spec;
-		*spec = (struct dm_target_spec){.sector_start = start / 512,
-		                                .length = (ranges[i].end - start) / 512,
-		                                .next = sizeof request.targets[0]};
-		say(spec->target_type, sizeof spec->target_type,
-		    ranges[i].below == 0 ? "error" : "linear");
-		if (ranges[i].below != 0)
-			say(request.targets[at].parameters, sizeof request.targets[0].parameters,
-			    "%u:%u %llu", major(ranges[i].below), minor(ranges[i].below),
-			    spec->sector_start);
-	}
-	check(submit(DM_TABLE_LOAD), "load", name);
+	if (load(name, ranges, count, true) != 0)
+		check(load(name, ranges, count, false), "load", name);
 	mapper_resume(name);
 	return device;
 }

@@ -14,6 +14,7 @@
 struct mapper_range {
 	uint64_t end; /* It begins where the previous one ends. */
 	dev_t below;
+	dev_t flushed; /* If not 0, flushes go there instead, if the kernel has dm-delay. */
 };
 
 #define MAPPER_RANGES_MAX 128
