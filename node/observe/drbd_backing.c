@@ -62,8 +62,11 @@ static bool stack_hangs(uint32_t minor, struct backing_progress *progress)
 	return hangs;
 }
 
-/* Whether I/O runs, and no request is at the disk or at the peer. DRBD 9 does not say. */
-static bool waits_for_nothing(uint32_t minor)
+/*
+ * Whether requests are open although I/O runs and none waits for the peer. In the state Ahead they
+ * wait for it uncounted. DRBD 9 does not say.
+ */
+static bool waits_on_this_host(uint32_t minor)
 {
 	char start[24], line[LINE_SIZE];
 	bool found = false;
@@ -73,10 +76,11 @@ static bool waits_for_nothing(uint32_t minor)
 	say(start, sizeof start, "%2u: cs:", minor);
 	while (!found && fgets(line, sizeof line, in) != NULL)
 		found = strncmp(line, start, strlen(start)) == 0;
-	bool idle = found && strrchr(line, ' ')[1] == 'r' && fgets(line, sizeof line, in) != NULL &&
-	            strstr(line, " lo:0 pe:0 ") != NULL && strstr(line, " ap:0 ") == NULL;
+	bool waits = found && strrchr(line, ' ')[1] == 'r' && strstr(line, "cs:Ahead") == NULL &&
+	             fgets(line, sizeof line, in) != NULL && strstr(line, " pe:0 ") != NULL &&
+	             strstr(line, " ap:0 ") == NULL;
 	fclose(in);
-	return idle;
+	return waits;
 }
 
 /*
@@ -90,7 +94,7 @@ static bool has_lost_request(uint32_t minor, struct disk_progress *progress)
 	bool hangs = device_hangs(folder, progress);
 	bool waits =
 	    progress->samples_waited[DISK_READS] > 0 || progress->samples_waited[DISK_WRITES] > 0;
-	if (!waits || waits_for_nothing(minor))
+	if (hangs || !waits || waits_on_this_host(minor))
 		return hangs;
 	*progress = (struct disk_progress){0};
 	return false;

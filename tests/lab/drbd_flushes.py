@@ -3,7 +3,8 @@ from typing import Any
 
 from case import case
 from degraded_site import BLOCK, DegradedPair, found
-from drbd_healing import start_guest
+from drbd_fencing import stop_daemon
+from drbd_healing import start_guest, stop_guest
 from site_of import expect, wait_for
 
 BAD = 700
@@ -17,6 +18,11 @@ def begin_flush(pair: DegradedPair, first: str = ":") -> None:
 
 def has_flushed(pair: DegradedPair) -> bool:
     return bool(pair.site["a"].try_("test -e /run/flushed")[0] == 0)
+
+
+def kernel_says(pair: DegradedPair, words: str) -> None:
+    minor = pair.name.removeprefix("essaim-")
+    wait_for(lambda: words in pair.sh("a", f"grep -A1 ^{minor}: /proc/drbd"), f"/proc/drbd shows '{words}'", step=1)
 
 
 def read_fails(pair: DegradedPair) -> None:
@@ -45,18 +51,25 @@ def flush_while_requests_are_held(pair: DegradedPair) -> None:
     pair.essaim("drbd connect mirror/held")
     pair.healthy()
     pair.expect_block(5, "later")
+    stop_guest(pair, "a")
 
 
 def lost_flush_is_reported(pair: DegradedPair) -> None:
+    """Fencing suspends I/O. The next connection then waits for the lost flush too."""
     pair.create("mirror/lost", "4M")
     start_guest(pair, "a")
     pair.put("a", 5, "kept")
     pair.sh("a", f"dmsetup suspend {pair.mapping('a')}")
     begin_flush(pair)
-    wait_for(lambda: " ap:1 " in pair.sh("a", "cat /proc/drbd"), "the flush is under way")
-    pair.sh("a", f"setsid drbdadm suspend-io {pair.name} </dev/null >/dev/null 2>&1 &")
-    wait_for(lambda: " C s" in pair.sh("a", "cat /proc/drbd"), "I/O is suspended")
-    pair.sh("a", f"dmsetup resume {pair.mapping('a')}; sleep 2; drbdadm resume-io {pair.name}")
+    kernel_says(pair, " ap:1 ")
+    stop_daemon(pair, "a")
+    pair.site["b"].link(1, False)
+    kernel_says(pair, " C s")
+    pair.sh("a", f"dmsetup resume {pair.mapping('a')}")
+    pair.site.start_daemon("a")
+    kernel_says(pair, " C r")
+    pair.site["b"].link(1, True)
+    kernel_says(pair, "cs:WFReportParams")
     found(pair, "DRBD_DISK_HANGS", "mirror/lost")
     expect(not has_flushed(pair) and pair.shown()["verdict"] == "hangs", "the flush is lost, and the verdict says so")
     pair.power_on("a")

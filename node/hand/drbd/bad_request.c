@@ -40,6 +40,7 @@
 #define REQUEST_PATIENCE (20 * SECOND) /* until the other host has repeated its read */
 #define SETTLE_MS 300
 #define RETRY_MS 2 /* until DRBD has repeated a failed read */
+#define FLUSH_PATIENCE (5 * SECOND)
 #define SUSPEND_PATIENCE (10 * SECOND)
 
 static const char *mapping(const struct resource *resource, const char *suffix)
@@ -107,6 +108,17 @@ static _Noreturn void fail_and_suspend(const struct resource *resource)
 	}
 	netlink_suspend_io(&link, resource->row.minor);
 	_exit(0);
+}
+
+/* Gives earlier flushes the time that one of our own takes. An error is left for DRBD to find. */
+static void await_flushes(const struct resource *resource)
+{
+	instant until = monotonic_now() + FLUSH_PATIENCE;
+	pid_t child = fork();
+	if (child == 0)
+		_exit(fsync(open(resource->own->backing, O_RDONLY | O_CLOEXEC)) != 0);
+	while (child > 0 && waitpid(child, NULL, WNOHANG) == 0 && monotonic_now() < until)
+		sleep_ms(RETRY_MS);
 }
 
 /* The child cannot end before the held requests are released. */
@@ -183,6 +195,7 @@ bool bad_sector_finish(const struct resource *resource)
 	}
 	if (!marker_exists(resource, ISOLATED))
 		return false;
+	await_flushes(resource);
 	suspend_and_release(resource);
 	run_try(WORDS("drbdsetup", "resource-options", name, "--on-no-data-accessible=suspend-io"),
 	        &up);
@@ -198,16 +211,6 @@ bool bad_sector_finish(const struct resource *resource)
 	return true;
 }
 
-/* A disk completes its flushes in order. An error is left for DRBD to find. */
-static void await_flushes(const struct resource *resource)
-{
-	int fd = open(resource->own->backing, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0) {
-		fsync(fd);
-		close(fd);
-	}
-}
-
 void fail_bad_requests(const struct resource *resource, const struct bad_blocks *bad)
 {
 	require_unlocked_device(resource);
@@ -219,6 +222,5 @@ void fail_bad_requests(const struct resource *resource, const struct bad_blocks 
 	mapper_suspend(mapping(resource, "good"));
 	guests_freeze(resource);
 	sleep_ms(SETTLE_MS);
-	await_flushes(resource);
 	bad_sector_finish(resource);
 }
