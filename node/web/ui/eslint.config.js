@@ -1,9 +1,10 @@
+import { defineConfig } from "eslint/config";
 import hooks from "eslint-plugin-react-hooks";
 import typescript from "typescript-eslint";
 
 const MARKUP = "/^(dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML)$/";
 
-export default typescript.config({
+export default defineConfig({
   files: ["**/*.ts", "**/*.tsx"],
   extends: [typescript.configs.recommendedTypeChecked],
   languageOptions: { parserOptions: { project: true } },

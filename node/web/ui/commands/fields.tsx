@@ -1,5 +1,5 @@
 // The inputs of forms.
-import { type ComponentChildren, createContext } from "preact";
+import { type ComponentChildren, createContext, type InputHTMLAttributes } from "preact";
 import type { Args, Command, Parameter } from "../api/types";
 import { lazy } from "../shared/lazy";
 import type { Children } from "../shared/parts";
@@ -25,7 +25,8 @@ export function Field({ label, help, error, group, children }: Children & {
 export function TextInput({ set, ...rest }: Input & {
   placeholder?: string; type?: "password" | "datetime-local" | "number"; autocomplete?: string;
 }) {
-  return <input autocomplete="off" autocapitalize="off" spellcheck={false} {...rest}
+  // Preact declares the attributes separately for each type of input, so a union of types needs the cast.
+  return <input autocomplete="off" autocapitalize="off" spellcheck={false} {...rest as InputHTMLAttributes}
     onInput={(event) => set(event.currentTarget.value)} />;
 }
 

@@ -3,7 +3,7 @@ import { Terminal } from "@xterm/xterm";
 import { isLeaveKey } from "./viewer";
 
 /** A terminal that fills `element`, and passes what the user types to `send`. */
-export function createTerminal(element: HTMLElement, send: (bytes: Uint8Array) => void) {
+export function createTerminal(element: HTMLElement, send: (bytes: Uint8Array<ArrayBuffer>) => void) {
   const terminal = new Terminal({
     fontFamily: getComputedStyle(element).getPropertyValue("--mono"), fontSize: 14, scrollback: 5000,
     lineHeight: 1.15, cursorBlink: true, theme: { background: "#0b0d10" },
