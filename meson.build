@@ -2,19 +2,28 @@ project('essaim', 'c',
   version: run_command('sed', '-n', '1s/.*(\\(.*\\)).*/\\1/p', 'debian/changelog', check: true).stdout().strip(),
   license: 'GPL-3.0-or-later',
   meson_version: '>=1.0',
-  default_options: ['c_std=gnu11', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false'])
+  default_options: ['warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false'])
 
 # The version is that of the changelog's first entry. Reading the file makes meson notice a new one.
 import('fs').read('debian/changelog')
 
 cc = meson.get_compiler('c')
+# Clang is accepted for libFuzzer (tests/fuzz/meson.build).
+if not cc.version().version_compare(cc.get_id() == 'clang' ? '>=22' : '>=16')
+  error('essaim needs GCC 16 or later, but the compiler is @0@ @1@.'.format(cc.get_id(), cc.version()),
+    'Install it as docs/install.md describes, delete this build folder, and build again.')
+endif
+# The option c_std of Debian 12's meson does not know gnu23.
+add_project_arguments('-std=gnu23', language: 'c')
+# Since GCC 15, an initializer such as {0} clears only the first member of a union, and no padding.
+add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=all'), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', '-DESSAIM_VERSION="@0@"'.format(meson.project_version()), language: 'c')
 # Includes name the path from the root: "gossip/lease/voter.h".
 # The compiler gets only relative paths, so that ccache can share objects between clones.
 relative_root = run_command('realpath', '--relative-to', meson.project_build_root(), meson.project_source_root(),
   check: true).stdout().strip()
 add_project_arguments('-iquote', relative_root, language: 'c')
-# gcc 12 keeps the real folder in objects for link-time optimization. Without this option, ccache does not share them.
+# GCC keeps the real folder in objects for link-time optimization. Without this option, ccache does not share them.
 if not get_option('b_lto')
   add_project_arguments('-fdebug-prefix-map=@0@=.'.format(meson.project_source_root()), language: 'c')
 endif

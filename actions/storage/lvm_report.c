@@ -158,7 +158,7 @@ static enum lv_kind kind_of(char type)
 /* lvs(8): the ten letters of lv_attr. Letters 5 and 6 are X where nobody can be asked. */
 static void take_attributes(const char *letters, struct lvm_volume *v)
 {
-	char a[10] = "----------";
+	[[gnu::nonstring]] char a[10] = "----------";
 	memcpy(a, letters, strlen(letters) < sizeof a ? strlen(letters) : sizeof a);
 	v->kind = kind_of(a[0]);
 	v->read_only = a[1] == 'r' || a[1] == 'R';

@@ -51,7 +51,7 @@ enum second_layout {
 	SECOND_END = 96,
 };
 
-static const uint8_t first_magic[4] = "ESM1", second_magic[4] = "ESM2";
+[[gnu::nonstring]] static const uint8_t first_magic[4] = "ESM1", second_magic[4] = "ESM2";
 
 /* What the initiator keeps between its steps. Bytes only: `struct handshake` has no alignment. */
 struct initiator {

@@ -1,5 +1,5 @@
 # Each target is replayed over its corpus in every build, and mutated a little. To fuzz for real:
-#   CC=clang meson setup build-fuzz -Db_lundef=false -Dc_args=-fsanitize=fuzzer-no-link,address,undefined
+#   CC=clang-22 meson setup build-fuzz -Db_lundef=false -Dc_args=-fsanitize=fuzzer-no-link,address,undefined
 #   ninja -C build-fuzz tests/fuzz/live_packet && build-fuzz/tests/fuzz/live_packet NEW_FOLDER tests/fuzz/corpus/packet
 fuzz_targets = {
   'packet': {'deps': [proto]},

@@ -131,7 +131,7 @@ def digest(*parts):
 def compile_file(build, path, *options):
     output = build / "mutation" / (path.stem + ".o")
     compiler = ["ccache", "cc"] if shutil.which("ccache") else ["cc"]
-    subprocess.run([*compiler, "-c", "-w", "-std=gnu11", "-D_GNU_SOURCE", "-iquote", ROOT, *options, path, "-o",
+    subprocess.run([*compiler, "-c", "-w", "-std=gnu23", "-D_GNU_SOURCE", "-iquote", ROOT, *options, path, "-o",
                     output], check=True)
     return output
 
