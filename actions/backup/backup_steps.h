@@ -49,9 +49,11 @@ bool backup_expiry_rows(CONTEXT, enum operation_state state, struct verb_changes
                         struct step_why *why);
 
 #define BACKUP_LONG_STEP(title, ...)                                                               \
-	{                                                                                          \
-		.name = (title), .repeatable = true, .harmless = true, .cancellable = true,        \
-		.timeout = DISKS_COPY_TIMEOUT, __VA_ARGS__                                         \
-	}
+	{.name = (title),                                                                          \
+	 .repeatable = true,                                                                       \
+	 .harmless = true,                                                                         \
+	 .cancellable = true,                                                                      \
+	 .timeout = DISKS_COPY_TIMEOUT,                                                            \
+	 __VA_ARGS__}
 
 #endif

@@ -82,17 +82,22 @@ BUILD(drbd_open_new);
 bool drbd_targets_lack_space(CONTEXT, struct step_why *why);
 
 #define DRBD_SURVEY_STEP(at, judge)                                                                \
-	{                                                                                          \
-		.name = "check the host for DRBD", .where = (at), .check = drbd_survey_due,        \
-		.act = {drbd_survey, judge}, .repeatable = true, .harmless = true,                 \
-		.cancellable = true, .timeout = LVM_TIMEOUT                                        \
-	}
+	{.name = "check the host for DRBD",                                                        \
+	 .where = (at),                                                                            \
+	 .check = drbd_survey_due,                                                                 \
+	 .act = {drbd_survey, judge},                                                              \
+	 .repeatable = true,                                                                       \
+	 .harmless = true,                                                                         \
+	 .cancellable = true,                                                                      \
+	 .timeout = LVM_TIMEOUT}
 #define DRBD_CREATE_STEP(at, when)                                                                 \
-	{                                                                                          \
-		.name = "create a DRBD copy", .where = (at), .check = (when),                      \
-		.act = {drbd_create_copy, drbd_copy_created},                                      \
-		.undo = {drbd_destroy, drbd_each_done}, .resumable = true, .timeout = LVM_TIMEOUT  \
-	}
+	{.name = "create a DRBD copy",                                                             \
+	 .where = (at),                                                                            \
+	 .check = (when),                                                                          \
+	 .act = {drbd_create_copy, drbd_copy_created},                                             \
+	 .undo = {drbd_destroy, drbd_each_done},                                                   \
+	 .resumable = true,                                                                        \
+	 .timeout = LVM_TIMEOUT}
 /* Undoing DRBD_CREATE_STEP also removes the effects of these. */
 #define DRBD_NEW_STEP_IF(when, title, at, ...)                                                     \
 	DRBD_STEP(title, at, __VA_ARGS__, .check = (when), .harmless = true, .cancellable = true,  \

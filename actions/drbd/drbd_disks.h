@@ -39,10 +39,13 @@ CHECK(drbd_sources_were_promoted);
 BUILD(drbd_demote_sources);
 
 #define DRBD_SOURCE_STEP(title, at, when, build, ...)                                              \
-	{                                                                                          \
-		.name = (title), .where = (at), .check = (when), .act = {build, drbd_call_done},   \
-		.resumable = true, .timeout = LVM_TIMEOUT, __VA_ARGS__                             \
-	}
+	{.name = (title),                                                                          \
+	 .where = (at),                                                                            \
+	 .check = (when),                                                                          \
+	 .act = {build, drbd_call_done},                                                           \
+	 .resumable = true,                                                                        \
+	 .timeout = LVM_TIMEOUT,                                                                   \
+	 __VA_ARGS__}
 #define DRBD_OPEN_SOURCES(at, ...)                                                                 \
 	DRBD_SOURCE_STEP("check the DRBD source", at, drbd_may_copy_sources, drbd_open_sources,    \
 	                 __VA_ARGS__)

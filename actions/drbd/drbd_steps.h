@@ -60,10 +60,11 @@ bool drbd_call_each(CONTEXT, enum program program, const char *word, struct comm
 JUDGE(drbd_each_done);
 
 #define DRBD_STEP(title, at, build, ...)                                                           \
-	{                                                                                          \
-		.name = (title), .where = (at), .act = {build, drbd_each_done}, .resumable = true, \
-		__VA_ARGS__                                                                        \
-	}
+	{.name = (title),                                                                          \
+	 .where = (at),                                                                            \
+	 .act = {build, drbd_each_done},                                                           \
+	 .resumable = true,                                                                        \
+	 __VA_ARGS__}
 
 /* ---- what a host answers, as lines KEY=VALUE, is kept in the memo under its ID ---- */
 

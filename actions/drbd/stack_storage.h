@@ -24,9 +24,11 @@ bool stack_storage_add(const struct step_context *context, const struct drbd_row
 /* Lets both hosts report the stack as up, so that the user's next command is not refused. */
 enum step_verdict stack_reported(const struct step_context *context, struct step_why *why);
 #define AWAIT_STACK_REPORTS(at)                                                                    \
-	{                                                                                          \
-		.name = "wait for the hosts' reports", .where = (at), .check = stack_reported,     \
-		.harmless = true, .optional = true, .timeout = 15 * SECOND                         \
-	}
+	{.name = "wait for the hosts' reports",                                                    \
+	 .where = (at),                                                                            \
+	 .check = stack_reported,                                                                  \
+	 .harmless = true,                                                                         \
+	 .optional = true,                                                                         \
+	 .timeout = 15 * SECOND}
 
 #endif

@@ -160,10 +160,12 @@ static bool rows_adopt(const struct step_context *context, enum operation_state 
 }
 
 #define EXAMINE(host)                                                                              \
-	{                                                                                          \
-		.name = "examine the stack", .where = (host), .act = {examine, examined},          \
-		.repeatable = true, .harmless = true, .cancellable = true                          \
-	}
+	{.name = "examine the stack",                                                              \
+	 .where = (host),                                                                          \
+	 .act = {examine, examined},                                                               \
+	 .repeatable = true,                                                                       \
+	 .harmless = true,                                                                         \
+	 .cancellable = true}
 
 static const struct verb_step steps[] = {EXAMINE(0), EXAMINE(1)};
 

@@ -95,11 +95,16 @@ static const struct verb_step record_step = {
     .name = "record the change", .harmless = true, .cancellable = true};
 
 #define WISH(word, text)                                                                           \
-	{                                                                                          \
-		.noun = "drbd", .verb = (word), .help = (text), .level = DRBD_HEALING_LEVEL,       \
-		.arguments = arguments, .argument_count = 1, .steps = &record_step,                \
-		.step_count = 1, .plan = plan_wish, .rows = rows_wish                              \
-	}
+	{.noun = "drbd",                                                                           \
+	 .verb = (word),                                                                           \
+	 .help = (text),                                                                           \
+	 .level = DRBD_HEALING_LEVEL,                                                              \
+	 .arguments = arguments,                                                                   \
+	 .argument_count = 1,                                                                      \
+	 .steps = &record_step,                                                                    \
+	 .step_count = 1,                                                                          \
+	 .plan = plan_wish,                                                                        \
+	 .rows = rows_wish}
 
 const struct verb verb_drbd_disconnect = WISH("disconnect", "stop replicating a volume");
 const struct verb verb_drbd_connect = WISH("connect", "replicate a volume again");

@@ -131,11 +131,16 @@ static const struct verb_step steps[] = {
 };
 
 #define COPY_VERB(name)                                                                            \
-	{                                                                                          \
-		.noun = "volume", .verb = (name), DRBD_VERB(steps), .variant = "drbd",             \
-		.applies = applies, .plan = plan, .leg_rows = drbd_disks_reserve, .rows = rows,    \
-		.far_end = disks_far_end, .silence = drbd_silence                                  \
-	}
+	{.noun = "volume",                                                                         \
+	 .verb = (name),                                                                           \
+	 DRBD_VERB(steps),                                                                         \
+	 .variant = "drbd",                                                                        \
+	 .applies = applies,                                                                       \
+	 .plan = plan,                                                                             \
+	 .leg_rows = drbd_disks_reserve,                                                           \
+	 .rows = rows,                                                                             \
+	 .far_end = disks_far_end,                                                                 \
+	 .silence = drbd_silence}
 
 const struct verb verb_drbd_volume_copy = COPY_VERB("copy");
 const struct verb verb_drbd_volume_migrate = COPY_VERB("migrate");

@@ -129,11 +129,13 @@ static BUILD(leave)
 }
 
 #define CHECK_HOST(at)                                                                             \
-	{                                                                                          \
-		.name = "check the host for a classic stack", .where = (at),                       \
-		.act = {check_host, drbd_call_done}, .repeatable = true, .harmless = true,         \
-		.cancellable = true, .timeout = LVM_TIMEOUT                                        \
-	}
+	{.name = "check the host for a classic stack",                                             \
+	 .where = (at),                                                                            \
+	 .act = {check_host, drbd_call_done},                                                      \
+	 .repeatable = true,                                                                       \
+	 .harmless = true,                                                                         \
+	 .cancellable = true,                                                                      \
+	 .timeout = LVM_TIMEOUT}
 #define LAYERS(title, at, build)                                                                   \
 	DRBD_STEP(title, at, build, .undo = {leave, drbd_each_done}, .timeout = LVM_TIMEOUT)
 

@@ -121,16 +121,21 @@ static bool extend_rows(CONTEXT, enum operation_state state, struct verb_changes
 }
 
 #define ASK_STEP(title, at, build, ...)                                                            \
-	{                                                                                          \
-		.name = (title), .where = (at), .act = {build, drbd_answered}, .repeatable = true, \
-		.harmless = true, .cancellable = true, .timeout = LVM_TIMEOUT, __VA_ARGS__         \
-	}
+	{.name = (title),                                                                          \
+	 .where = (at),                                                                            \
+	 .act = {build, drbd_answered},                                                            \
+	 .repeatable = true,                                                                       \
+	 .harmless = true,                                                                         \
+	 .cancellable = true,                                                                      \
+	 .timeout = LVM_TIMEOUT,                                                                   \
+	 __VA_ARGS__}
 #define GUEST_STEP(at)                                                                             \
-	{                                                                                          \
-		.name = "resize the disk of a running machine", .where = (at),                     \
-		.check = may_have_guest, .act = {resize_disks, resize_disks_done},                 \
-		.repeatable = true, .harmless = true                                               \
-	}
+	{.name = "resize the disk of a running machine",                                           \
+	 .where = (at),                                                                            \
+	 .check = may_have_guest,                                                                  \
+	 .act = {resize_disks, resize_disks_done},                                                 \
+	 .repeatable = true,                                                                       \
+	 .harmless = true}
 
 /* Only a Primary can resize, so each host gets its turn. */
 static const struct verb_step extend_steps[] = {

@@ -177,11 +177,13 @@ static enum step_verdict found_any(const struct step_context *context, struct st
 }
 
 #define ON_HOST(host)                                                                              \
-	{                                                                                          \
-		.name = "collect the undo copies", .where = (host), .check = recover_when_known,   \
-		.act = {build_undo, judge_undo}, .resumable = true, .harmless = true,              \
-		.timeout = 300 * SECOND                                                            \
-	}
+	{.name = "collect the undo copies",                                                        \
+	 .where = (host),                                                                          \
+	 .check = recover_when_known,                                                              \
+	 .act = {build_undo, judge_undo},                                                          \
+	 .resumable = true,                                                                        \
+	 .harmless = true,                                                                         \
+	 .timeout = 300 * SECOND}
 
 static const struct verb_step steps[] = {
     ON_HOST(0),

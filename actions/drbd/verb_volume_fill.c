@@ -193,13 +193,20 @@ static const struct verb_argument arguments[] = {
 };
 
 #define FILL_VERB(name, text)                                                                      \
-	{                                                                                          \
-		.noun = "volume", .verb = (name), .help = (text), .arguments = arguments,          \
-		.argument_count = sizeof arguments / sizeof arguments[0], .steps = steps,          \
-		.step_count = sizeof steps / sizeof steps[0], .plan = plan, .rows = rows,          \
-		.leg_rows = drbd_disks_reserve, .far_end = far_end, .deadline = DISKS_DEADLINE,    \
-		.level = FILL_LEVEL, .silence = drbd_silence                                       \
-	}
+	{.noun = "volume",                                                                         \
+	 .verb = (name),                                                                           \
+	 .help = (text),                                                                           \
+	 .arguments = arguments,                                                                   \
+	 .argument_count = sizeof arguments / sizeof arguments[0],                                 \
+	 .steps = steps,                                                                           \
+	 .step_count = sizeof steps / sizeof steps[0],                                             \
+	 .plan = plan,                                                                             \
+	 .rows = rows,                                                                             \
+	 .leg_rows = drbd_disks_reserve,                                                           \
+	 .far_end = far_end,                                                                       \
+	 .deadline = DISKS_DEADLINE,                                                               \
+	 .level = FILL_LEVEL,                                                                      \
+	 .silence = drbd_silence}
 
 const struct verb verb_volume_upload = FILL_VERB("upload", "create a volume from a client's file");
 const struct verb verb_volume_download = FILL_VERB("download", "create a volume from a URL");

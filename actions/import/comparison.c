@@ -9,7 +9,7 @@
 #define TOTAL " differences="
 #define LIST " list="
 #define SEPARATORS " ,()[]"
-#define APPEND(out, size, ...) say((out) + strlen(out), (size)-strlen(out), __VA_ARGS__)
+#define APPEND(out, size, ...) say((out) + strlen(out), (size) - strlen(out), __VA_ARGS__)
 
 /* ---- writing ---- */
 

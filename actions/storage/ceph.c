@@ -11,7 +11,7 @@
 #define SEPARATORS ",; \t"
 #define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
 #define IPV6_LETTERS "0123456789abcdefABCDEF:."
-#define APPEND(text, size, ...) say((text) + strlen(text), (size)-strlen(text), __VA_ARGS__)
+#define APPEND(text, size, ...) say((text) + strlen(text), (size) - strlen(text), __VA_ARGS__)
 
 /* ---- images ---- */
 

@@ -15,9 +15,7 @@
 /* The arguments that disks_plan reads. */
 #define DISKS_ARGUMENTS                                                                            \
 	{"limit_rate", ARGUMENT_TEXT, false, "bytes per second, such as 50M"},                     \
-	{                                                                                          \
-		"retry_for", ARGUMENT_DURATION, false, "how long to wait for the source"           \
-	}
+	    {"retry_for", ARGUMENT_DURATION, false, "how long to wait for the source"}
 
 struct disk_request {
 	const char *path;         /* on the source node; the top image of a chain */

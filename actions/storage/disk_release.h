@@ -24,10 +24,8 @@
 
 #define ASSUME_UNUSED_KEY "assume_unused"
 #define ASSUME_UNUSED_ARGUMENT                                                                     \
-	{                                                                                          \
-		ASSUME_UNUSED_KEY, ARGUMENT_FLAG, false,                                           \
-		    "go on where it cannot be proved that no guest needs it"                       \
-	}
+	{ASSUME_UNUSED_KEY, ARGUMENT_FLAG, false,                                                  \
+	 "go on where it cannot be proved that no guest needs it"}
 
 enum disk_fate { DISK_IS_DELETED, DISK_IS_RENAMED, DISK_IS_ATTACHED };
 

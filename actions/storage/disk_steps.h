@@ -72,10 +72,7 @@ JUDGE(disks_removed);
 #define DISKS_COPY_TIMEOUT (24 * 3600 * SECOND) /* of one attempt */
 #define DISKS_DEADLINE (14 * DISKS_COPY_TIMEOUT)
 
-#define DISKS_STEP(title, at, ...)                                                                 \
-	{                                                                                          \
-		.name = (title), .where = (at), .resumable = true, __VA_ARGS__                     \
-	}
+#define DISKS_STEP(title, at, ...) {.name = (title), .where = (at), .resumable = true, __VA_ARGS__}
 #define DISKS_INSPECT(source)                                                                      \
 	DISKS_STEP("inspect the disks", source, .check = disks_any,                                \
 	           .act = {disks_inspect, disks_inspected}, .harmless = true, .cancellable = true, \

@@ -133,10 +133,7 @@ static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
 
 #define COPY_STEPS DISKS_INSPECT(SOURCE), DISKS_CREATE(TARGET), DISKS_COPY(TARGET)
 #define COMMIT(at)                                                                                 \
-	{                                                                                          \
-		.name = "commit", .where = (at), .pivot = true, .harmless = true,                  \
-		.cancellable = true                                                                \
-	}
+	{.name = "commit", .where = (at), .pivot = true, .harmless = true, .cancellable = true}
 
 static const struct verb_step copy_steps[] = {COPY_STEPS, COMMIT(TARGET), DISKS_RELEASE(TARGET)};
 static const struct verb_step migrate_steps[] = {COPY_STEPS, DISKS_KEEP(SOURCE), COMMIT(SOURCE),
@@ -153,13 +150,19 @@ static const struct verb_argument arguments[] = {
 };
 
 #define VOLUME_VERB(name, text, table)                                                             \
-	{                                                                                          \
-		.noun = "volume", .verb = (name), .help = (text), .arguments = arguments,          \
-		.argument_count = sizeof arguments / sizeof arguments[0], .steps = (table),        \
-		.step_count = sizeof(table) / sizeof(table)[0], .plan = plan, .rows = rows,        \
-		.silence = silence, .far_end = disks_far_end, .deadline = DISKS_DEADLINE,          \
-		.level = DISKS_LEVEL                                                               \
-	}
+	{.noun = "volume",                                                                         \
+	 .verb = (name),                                                                           \
+	 .help = (text),                                                                           \
+	 .arguments = arguments,                                                                   \
+	 .argument_count = sizeof arguments / sizeof arguments[0],                                 \
+	 .steps = (table),                                                                         \
+	 .step_count = sizeof(table) / sizeof(table)[0],                                           \
+	 .plan = plan,                                                                             \
+	 .rows = rows,                                                                             \
+	 .silence = silence,                                                                       \
+	 .far_end = disks_far_end,                                                                 \
+	 .deadline = DISKS_DEADLINE,                                                               \
+	 .level = DISKS_LEVEL}
 
 const struct verb verb_volume_copy = VOLUME_VERB("copy", "copy a volume", copy_steps);
 const struct verb verb_volume_migrate =

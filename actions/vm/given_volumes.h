@@ -13,9 +13,7 @@
 #define GIVEN_VOLUME_DIGITS 8
 #define GIVEN_VOLUMES_SIZE (VM_DISKS_MAX * GIVEN_VOLUME_DIGITS + 1)
 #define GIVEN_VOLUMES_ARGUMENT                                                                     \
-	{                                                                                          \
-		GIVEN_VOLUMES, ARGUMENT_TEXT, false, "hashes of its existing volumes"              \
-	}
+	{GIVEN_VOLUMES, ARGUMENT_TEXT, false, "hashes of its existing volumes"}
 
 /* Refuses a volume that a guest or a kept state has. 0 or -errno. */
 int given_volume_check(const struct plan_context *context, const struct volume_place *place,

@@ -20,9 +20,7 @@
 #define VM_MANY_ARGUMENTS                                                                          \
 	{"name", ARGUMENT_GUEST, false, "the machine"},                                            \
 	    {"more", ARGUMENT_GUEST, false, "another machine; can be repeated"},                   \
-	{                                                                                          \
-		"tag", ARGUMENT_TEXT, false, "all machines with this tag"                          \
-	}
+	    {"tag", ARGUMENT_TEXT, false, "all machines with this tag"}
 
 /* The table of verbs lists these variants before any other of their verb. */
 extern const struct verb verb_many_start, verb_many_shutdown, verb_many_stop, verb_many_reboot,

@@ -11,7 +11,6 @@ import functools
 import hashlib
 import json
 import os
-import re
 import subprocess
 import sys
 import tempfile
@@ -21,22 +20,15 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "essaim-lint")
 PAGES = ROOT / "node/web/ui"
-BATCHED = {"clang-format", "flake8"}  # these take longer to start than to check a file
+FORMAT, TIDY = "clang-format-22", "clang-tidy-22"  # Debian 12 and 13 both have this version, which knows C23
+BATCHED = {FORMAT, "flake8"}  # these take longer to start than to check a file
 PLANTED = {  # linter: a file that it must reject
-    "clang-format": ("layout.c", "int  x ;\n"),
-    "clang-tidy": ("null.c", "int main(void)\n{\n\tint *p = 0;\n\treturn *p;\n}\n"),
+    FORMAT: ("layout.c", "int  x ;\n"),
+    TIDY: ("null.c", "int main(void)\n{\n\tint *p = 0;\n\treturn *p;\n}\n"),
     "flake8": ("unused.py", "import os\n"),
     "mypy": ("untyped.py", "def f(x):\n    return x\n"),
     "shellcheck": ("unquoted", "#!/bin/sh\nls $1\n"),
 }
-# Checks for C that only Debian 13's clang-tidy has. They are disabled, so that both releases accept the same files.
-LATER_CHECKS = [f"bugprone-{name}" for name in (
-    "assignment-in-if-condition", "casting-through-void", "chained-comparison", "inc-dec-in-conditions",
-    "multi-level-implicit-pointer-conversion", "non-zero-enum-to-bool-conversion", "suspicious-realloc-usage",
-    "switch-missing-default-case", "unsafe-functions")] + [f"clang-analyzer-{name}" for name in (
-        "core.BitwiseShift", "optin.core.EnumCastOutOfRange", "optin.taint.TaintedAlloc",
-        "security.cert.env.InvalidPtr", "security.PutenvStackArray", "security.SetgidSetuidOrder",
-        "unix.BlockInCriticalSection", "unix.Errno", "unix.StdCLibraryFunctions", "unix.Stream")]
 
 
 def output(*command: str) -> str:
@@ -46,18 +38,8 @@ def output(*command: str) -> str:
 @functools.cache
 def c_flags(build: Path) -> list[str]:
     """One set for all files, because headers and libraries that tests preload have no compile command."""
-    return ["-xc", "-std=gnu11", "-D_GNU_SOURCE", '-DESSAIM_VERSION="0"', f"-iquote{ROOT}", f"-iquote{build}/proto",
+    return ["-xc", "-std=gnu23", "-D_GNU_SOURCE", '-DESSAIM_VERSION="0"', f"-iquote{ROOT}", f"-iquote{build}/proto",
             *output("pkg-config", "--cflags", "libxml-2.0", "smartcols").split()]
-
-
-@functools.cache
-def layout_style(build: Path) -> Path:
-    """Debian 12's clang-format 14 and Debian 13's 19 disagree on initializers in macros, so only 14 checks macros."""
-    style = ROOT / ".clang-format"
-    if int(re.findall(r"version (\d+)", output("clang-format", "--version"))[0]) < 18:
-        return style
-    (build / "clang-format-style").write_text(style.read_text() + "SkipMacroDefinitionBody: true\n")
-    return build / "clang-format-style"
 
 
 def commands(path: Path, build: Path) -> list[list[str]]:
@@ -65,9 +47,8 @@ def commands(path: Path, build: Path) -> list[list[str]]:
     with path.open("rb") as file:
         interpreter = file.readline().strip() if file.read(2) == b"#!" else b""
     if path.suffix in (".c", ".h"):
-        return [["clang-format", f"--style=file:{layout_style(build)}", "--dry-run", "--Werror", str(path)],
-                ["clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--checks=-" + ",-".join(LATER_CHECKS),
-                 str(path), "--", *c_flags(build)]]
+        return [[FORMAT, f"--style=file:{ROOT}/.clang-format", "--dry-run", "--Werror", str(path)],
+                [TIDY, "--quiet", f"--config-file={ROOT}/.clang-tidy", str(path), "--", *c_flags(build)]]
     if path.suffix == ".py" or b"python" in interpreter:
         mypy = ["mypy", "--strict", f"--cache-dir={build}/mypy", str(path)]
         return [["flake8", f"--config={ROOT}/.flake8", str(path)]] + [mypy] * (ROOT / "tests" not in path.parents)
@@ -78,7 +59,7 @@ def commands(path: Path, build: Path) -> list[list[str]]:
 
 @functools.cache
 def tidy_setup() -> bytes:
-    return output("clang-tidy", "--version").encode() + (ROOT / ".clang-tidy").read_bytes()
+    return output(TIDY, "--version").encode() + (ROOT / ".clang-tidy").read_bytes()
 
 
 def tidy_record(path: Path, build: Path) -> Path:
@@ -106,7 +87,7 @@ def complaints(path: Path, build: Path, passed: set[str]) -> dict[str, str]:
     for command in commands(path, build):
         if command[0] in passed:
             continue
-        record = tidy_record(path, build) if command[0] == "clang-tidy" else None
+        record = tidy_record(path, build) if command[0] == TIDY else None
         if record and record.exists():
             continue
         run = subprocess.run(command, text=True, capture_output=True)

@@ -12,10 +12,7 @@
 
 #define HOST_DEVICES_KEY "host_devices"
 #define HOST_DEVICES_ARGUMENT                                                                      \
-	{                                                                                          \
-		HOST_DEVICES_KEY, ARGUMENT_FLAG, false,                                            \
-		    "also attach its folders and devices of the host"                              \
-	}
+	{HOST_DEVICES_KEY, ARGUMENT_FLAG, false, "also attach its folders and devices of the host"}
 
 struct attachment_taker {
 	const char *name;

@@ -492,14 +492,18 @@ static const struct verb_argument detach_arguments[] = {
 };
 
 #define DEVICE_VERB(word, text, describe)                                                          \
-	{                                                                                          \
-		.noun = "vm", .verb = #word, .help = (text), .level = VM_EDIT_LEVEL,               \
-		.arguments = word##_arguments,                                                     \
-		.argument_count = sizeof word##_arguments / sizeof word##_arguments[0],            \
-		.steps = word##_steps, .step_count = sizeof word##_steps / sizeof word##_steps[0], \
-		.preflight = vm_preflight_device, .plan = vm_device_plan, .rows = (describe),      \
-		.silence = vm_silence                                                              \
-	}
+	{.noun = "vm",                                                                             \
+	 .verb = #word,                                                                            \
+	 .help = (text),                                                                           \
+	 .level = VM_EDIT_LEVEL,                                                                   \
+	 .arguments = word##_arguments,                                                            \
+	 .argument_count = sizeof word##_arguments / sizeof word##_arguments[0],                   \
+	 .steps = word##_steps,                                                                    \
+	 .step_count = sizeof word##_steps / sizeof word##_steps[0],                               \
+	 .preflight = vm_preflight_device,                                                         \
+	 .plan = vm_device_plan,                                                                   \
+	 .rows = (describe),                                                                       \
+	 .silence = vm_silence}
 
 const struct verb verb_vm_attach =
     DEVICE_VERB(attach, "add a disk or a network card to a machine", describe_attached);

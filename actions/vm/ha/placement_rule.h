@@ -14,9 +14,7 @@
 
 #define PLACEMENT_ARGUMENTS                                                                        \
 	{"nodes", ARGUMENT_TEXT, false, "the only nodes that it may run on, or any"},              \
-	{                                                                                          \
-		"apart", ARGUMENT_TEXT, false, "a group whose machines avoid each other, or none"  \
-	}
+	    {"apart", ARGUMENT_TEXT, false, "a group whose machines avoid each other, or none"}
 
 bool placement_allows(const struct engine_view *view, const struct vm_row *row, node_id node);
 /* 0, or -EPERM with advice. */

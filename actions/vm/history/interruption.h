@@ -30,10 +30,11 @@
 
 /* Ends the last leg that leaves the guest alone, so that the master knows which failures matter. */
 #define REPLACEMENT_BEGINS(target)                                                                 \
-	{                                                                                          \
-		.name = "begin to replace it", .where = (target), .check = revert_note_beginning,  \
-		.harmless = true, .cancellable = true                                              \
-	}
+	{.name = "begin to replace it",                                                            \
+	 .where = (target),                                                                        \
+	 .check = revert_note_beginning,                                                           \
+	 .harmless = true,                                                                         \
+	 .cancellable = true}
 CHECK(revert_note_beginning);
 
 struct older_disks {

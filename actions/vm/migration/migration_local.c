@@ -256,12 +256,18 @@ static bool applies_container(const struct plan_context *context)
 }
 
 #define LOCAL(name, when, table)                                                                   \
-	{                                                                                          \
-		.noun = "vm", .verb = "migrate", .variant = (name), .applies = (when),             \
-		.level = VM_EDIT_LEVEL, .steps = (table),                                          \
-		.step_count = sizeof(table) / sizeof(table)[0], .deadline = DISKS_DEADLINE,        \
-		.plan = migration_plan, .rows = rows, .leg_rows = leg_rows, .silence = silence     \
-	}
+	{.noun = "vm",                                                                             \
+	 .verb = "migrate",                                                                        \
+	 .variant = (name),                                                                        \
+	 .applies = (when),                                                                        \
+	 .level = VM_EDIT_LEVEL,                                                                   \
+	 .steps = (table),                                                                         \
+	 .step_count = sizeof(table) / sizeof(table)[0],                                           \
+	 .deadline = DISKS_DEADLINE,                                                               \
+	 .plan = migration_plan,                                                                   \
+	 .rows = rows,                                                                             \
+	 .leg_rows = leg_rows,                                                                     \
+	 .silence = silence}
 
 const struct verb verb_vm_migrate_local_live = LOCAL("local-live", applies_live, live_steps);
 const struct verb verb_vm_migrate_local_container =

@@ -14,11 +14,13 @@ BUILD(migration_restore_new_snapshots);
 BUILD(migration_drop_snapshots);
 
 #define SNAPSHOTS_STEP(title, host, build, ...)                                                    \
-	{                                                                                          \
-		.name = (title), .where = (host), .check = migration_has_snapshots,                \
-		.act = {build, migration_retry}, .resumable = true, .timeout = CHANGING,           \
-		__VA_ARGS__                                                                        \
-	}
+	{.name = (title),                                                                          \
+	 .where = (host),                                                                          \
+	 .check = migration_has_snapshots,                                                         \
+	 .act = {build, migration_retry},                                                          \
+	 .resumable = true,                                                                        \
+	 .timeout = CHANGING,                                                                      \
+	 __VA_ARGS__}
 #define PARK_SNAPSHOTS(host)                                                                       \
 	SNAPSHOTS_STEP("save the records of its snapshots", host, migration_park_snapshots,        \
 	               .undo = {migration_restore_old_snapshots, migration_retry})

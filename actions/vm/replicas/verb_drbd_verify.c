@@ -404,11 +404,14 @@ static enum silence_action pass_over(CONTEXT, node_id node, struct step_why *why
 }
 
 #define VERIFY_STEP(at)                                                                            \
-	{                                                                                          \
-		.name = "compare the copies", .where = (at), .check = has_turn,                    \
-		.act = {call_word, word_ended}, .resumable = true, .harmless = true,               \
-		.cancellable = true, .timeout = DRBD_LONG_TIMEOUT                                  \
-	}
+	{.name = "compare the copies",                                                             \
+	 .where = (at),                                                                            \
+	 .check = has_turn,                                                                        \
+	 .act = {call_word, word_ended},                                                           \
+	 .resumable = true,                                                                        \
+	 .harmless = true,                                                                         \
+	 .cancellable = true,                                                                      \
+	 .timeout = DRBD_LONG_TIMEOUT}
 
 static const struct verb_step verify_steps[] = {
     VERIFY_STEP(0),

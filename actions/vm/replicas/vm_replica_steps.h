@@ -37,10 +37,12 @@ BUILD(vm_detach_state);
 JUDGE(vm_replicas_released);
 
 #define REPLICA_STEP(title, target, when, ...)                                                     \
-	{                                                                                          \
-		.name = (title), .where = (target), .check = (when), .repeatable = true,           \
-		.timeout = CHANGING, __VA_ARGS__                                                   \
-	}
+	{.name = (title),                                                                          \
+	 .where = (target),                                                                        \
+	 .check = (when),                                                                          \
+	 .repeatable = true,                                                                       \
+	 .timeout = CHANGING,                                                                      \
+	 __VA_ARGS__}
 
 #define PROMOTE_REPLICAS(target)                                                                   \
 	REPLICA_STEP("promote its DRBD disks", target, vm_may_promote,                             \

@@ -88,7 +88,8 @@ static const char *marked(const struct remote *r, const char *marker, const char
 
 static bool read_output(const char *command, char out[TEXT_SIZE])
 {
-	FILE *in = popen(command, "re"); /* NOLINT(cert-env33-c): every argument is quoted. */
+	/* NOLINTNEXTLINE(bugprone-command-processor): every argument is quoted. */
+	FILE *in = popen(command, "re");
 	if (in == NULL)
 		return false;
 	out[fread(out, 1, TEXT_SIZE - 1, in)] = '\0';

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -77,7 +76,8 @@ const char *output_open(struct output_file *file, const char *name)
 static bool copy_all(FILE *from, FILE *to)
 {
 	char block[BUFSIZ];
-	rewind(from);
+	if (fseek(from, 0, SEEK_SET) != 0)
+		return false;
 	for (size_t size; (size = fread(block, 1, sizeof block, from)) > 0;) {
 		if (fwrite(block, 1, size, to) != size)
 			return false;

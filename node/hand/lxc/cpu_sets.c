@@ -52,7 +52,7 @@ static bool find_usable(cpu_set_t *out)
 static void balance_runs(const glob_t *records, const cpu_set_t *usable)
 {
 	struct cpu_share *guests = calloc(records->gl_pathc, sizeof *guests);
-	char(*paths)[PATH_MAX] = calloc(records->gl_pathc, sizeof *paths);
+	char (*paths)[PATH_MAX] = calloc(records->gl_pathc, sizeof *paths);
 	size_t count = 0;
 	for (size_t i = 0; guests != NULL && paths != NULL && i < records->gl_pathc; i++) {
 		char uuid[VM_UUID_TEXT];

@@ -59,7 +59,8 @@ int members_each(const struct tree *t, member_visit *visit)
 {
 	struct member m;
 	int code = VIRT_DONE;
-	rewind(t->members);
+	if (fseek(t->members, 0, SEEK_SET) != 0)
+		return tree_fail(t, "/");
 	while (code == VIRT_DONE && fread(&m.head, sizeof m.head, 1, t->members) == 1)
 		code = read_texts(t->members, &m) ? visit(t, &m) : tree_fail(t, "a file");
 	return code == VIRT_DONE && ferror(t->members) ? tree_fail(t, "a file") : code;
