@@ -52,7 +52,7 @@ static void send_record(const struct record *record)
 	close(fd);
 }
 
-_Noreturn void companion_main(void)
+[[noreturn]] void companion_main(void)
 {
 	struct pollfd daemon = {.fd = DAEMON_FD, .events = POLLIN};
 	struct record record;

@@ -27,6 +27,6 @@ void companion_update(struct companion *c);
 void companion_stop(struct companion *c);
 
 /* What essaimd runs when it is executed under COMPANION_NAME. */
-_Noreturn void companion_main(void);
+[[noreturn]] void companion_main(void);
 
 #endif

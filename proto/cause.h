@@ -57,7 +57,7 @@ static inline enum refusal_cause cause_of_number(uint32_t number)
 /* The exit status of a root helper that refuses for this cause. Shells use 129 to 192 for signals.
  */
 #define CAUSE_EXIT(cause) (192 + (int)(cause))
-_Static_assert(CAUSE_EXIT(CAUSES) < 255, "a cause fits into an exit status");
+static_assert(CAUSE_EXIT(CAUSES) < 255, "a cause fits into an exit status");
 
 static inline enum refusal_cause cause_of_exit(int status)
 {

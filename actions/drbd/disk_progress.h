@@ -7,7 +7,6 @@
 #ifndef ESSAIM_DISK_PROGRESS_H
 #define ESSAIM_DISK_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The monitor takes one every 5 s, which gives the 30 s of Linux's timeout for SCSI and NVMe. */

@@ -176,7 +176,7 @@ bool drbd_lock(struct operation_plan *plan, const char *name)
 
 bool drbd_head_reported(const struct engine_view *view, node_id node, struct drbd_head *out)
 {
-	_Alignas(16) uint8_t memory[8192];
+	alignas(16) uint8_t memory[8192];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct fact_view fact;
 	return view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) &&
@@ -187,7 +187,7 @@ bool drbd_head_reported(const struct engine_view *view, node_id node, struct drb
 const struct drbd_resource *drbd_reported(const struct engine_view *view, node_id node,
                                           const char *name)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static struct drbd_page page;
 	struct arena arena = {memory, sizeof memory, 0};
 	struct drbd_head head;

@@ -200,7 +200,7 @@ bool workflow_applies(const struct plan_context *context)
 /* Valid until the next call. NULL: malformed. */
 static const struct vm_row *guest_of(const struct registry_row *row, json_int_t *id)
 {
-	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
+	static alignas(16) uint8_t memory[VM_ROW_ARENA];
 	static struct vm_row guest;
 	if (!vm_row_decode(row->bytes, &(struct arena){memory, sizeof memory, 0}, &guest))
 		return NULL;

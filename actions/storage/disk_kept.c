@@ -117,7 +117,7 @@ const char *kept_deleted_name(const struct disk_list *kept)
 static bool owner_has_another_name(const struct engine_view *view, const struct disk_list *kept,
                                    const char *name)
 {
-	static _Alignas(16) uint8_t memory[VM_ROW_ARENA]; /* Both are too large for the stack. */
+	static alignas(16) uint8_t memory[VM_ROW_ARENA]; /* Both are too large for the stack. */
 	static struct vm_row guest;
 	struct registry_row row;
 	struct vm_uuid owner;

@@ -14,9 +14,9 @@
 #define MATCHES_MAX 1024
 #define KEY_SIZE (REGISTRY_NAME_MAX + 1)
 
-_Static_assert(offsetof(struct disk_list, disks) + DISKS_MAX * sizeof(struct disk_copy) ==
-                   sizeof(struct disk_list),
-               "the cache keeps nothing that follows the disks");
+static_assert(offsetof(struct disk_list, disks) + DISKS_MAX * sizeof(struct disk_copy) ==
+                  sizeof(struct disk_list),
+              "the cache keeps nothing that follows the disks");
 
 static bool decode_any(const struct engine_view *view, struct bytes value, struct disk_list *out)
 {

@@ -27,7 +27,7 @@ const struct lvm_volume *logical_volume_reported(const struct engine_view *view,
 /* NULL: the node reports none. Valid until the next call. */
 static const struct lvm_head *reported_head(const struct engine_view *view, node_id node)
 {
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 	static struct lvm_head head; /* both large */
 	struct arena arena = {scratch, sizeof scratch, 0};
 	struct bytes value;

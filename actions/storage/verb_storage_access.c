@@ -45,7 +45,7 @@ static bool may_name_volume(struct bytes definition, const struct storage_row *r
 int storage_check_clients(const struct engine_view *view, const struct storage_row *row,
                           struct step_why *why)
 {
-	static _Alignas(16) uint8_t memory[VM_ROW_ARENA]; /* Both are too large for the stack. */
+	static alignas(16) uint8_t memory[VM_ROW_ARENA]; /* Both are too large for the stack. */
 	static struct vm_row guest;
 	struct engine_member host;
 	struct registry_row stored;

@@ -6,7 +6,7 @@
 #include "proto/text/text.h"
 
 /* These are large, and used for the length of one call. */
-static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+static alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 static struct lvm_head head;
 static struct lvm_page page;
 

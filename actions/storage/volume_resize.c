@@ -106,7 +106,7 @@ JUDGE(resize_refreshed)
  * matters only if a machine is known here. */
 CHECK(resize_has_machines)
 {
-	_Alignas(16) uint8_t memory[4096];
+	alignas(16) uint8_t memory[4096];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct volume_place place;
 	struct vm_head libvirt;

@@ -29,7 +29,7 @@ static enum reach reach_of(const struct host_check *s, const struct released_dis
 /* Reports are lost when all other daemons restart at once, so a missing one proves nothing. */
 static bool lacks_report(const struct engine_view *view, node_id node)
 {
-	_Alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
+	alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct fact_view fact;
 	struct host_fact host = {.observes = true};

@@ -122,7 +122,7 @@ static bool declared_dead(struct gossip *g, node_id id)
 	uint8_t key[1 + HOST_NAME_SIZE] = {REGISTRY_HOST};
 	struct kv_view row;
 	struct host_row host;
-	_Alignas(max_align_t) uint8_t memory[4 * HOST_ROW_MAX];
+	alignas(max_align_t) uint8_t memory[4 * HOST_ROW_MAX];
 	struct arena arena = {memory, sizeof memory, 0};
 	host_name(id, key + 1);
 	return gossip_registry(g, (struct bytes){key, sizeof key}, &row) &&

@@ -57,7 +57,7 @@ bool capacity_holds_restore(const struct gossip *g)
 /* Without a row, `out` is this node's own limits. */
 static bool committed(const struct gossip *g, struct node_limits *out)
 {
-	_Alignas(16)
+	alignas(16)
 	    uint8_t memory[256]; /* The shared row arena may hold a view that is still in use. */
 	struct arena arena = {memory, sizeof memory, 0};
 	struct bytes value;

@@ -22,9 +22,9 @@
 #define CONFIRM_PATIENCE (3 * SECOND) /* Anybody can make a request wait so long. */
 #define ENDED "the session or API token has ended"
 
-_Static_assert((int)ACCOUNT_VIEWER == ACCESS_VIEWER && (int)ACCOUNT_OPERATOR == ACCESS_OPERATOR &&
-                   (int)ACCOUNT_ADMIN == ACCESS_ADMIN,
-               "stored roles have the numbers of the command table");
+static_assert((int)ACCOUNT_VIEWER == ACCESS_VIEWER && (int)ACCOUNT_OPERATOR == ACCESS_OPERATOR &&
+                  (int)ACCOUNT_ADMIN == ACCESS_ADMIN,
+              "stored roles have the numbers of the command table");
 
 instant access_now(void)
 {

@@ -9,7 +9,6 @@
 #define ESSAIM_CLIENT_POOLS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define CLIENTS_MAX 128 /* of writers and readers together, and again of essaim-web */
 #define READERS_MAX 48  /* so that readers cannot shut the administrator out */

@@ -6,7 +6,6 @@
 
 #include <event2/event.h>
 #include <microhttpd.h>
-#include <stdbool.h>
 
 #define HTTP_LIBRARY_FLAGS (MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME)
 

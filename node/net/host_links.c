@@ -179,7 +179,7 @@ int host_links_parse(struct bytes datagram, unsigned vlan_id, struct host_links 
 
 static int receive(int fd, unsigned vlan_id, struct host_links *links)
 {
-	_Alignas(struct nlmsghdr) uint8_t datagram[DATAGRAM_SIZE];
+	alignas(struct nlmsghdr) uint8_t datagram[DATAGRAM_SIZE];
 	ssize_t size = recv(fd, datagram, sizeof datagram, MSG_TRUNC);
 	if (size < 0)
 		return errno == EINTR ? 0 : -errno;

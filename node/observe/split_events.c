@@ -19,7 +19,7 @@ static bool contains(const struct split_events *events, uint64_t mark)
 static void take_findings(const struct split_events *before, const struct fact_view *fact,
                           instant wall, struct split_events *after)
 {
-	static _Alignas(16) uint8_t memory[ARENA_PACKET_SIZE];
+	static alignas(16) uint8_t memory[ARENA_PACKET_SIZE];
 	static struct findings_fact findings;
 	struct arena arena = {memory, sizeof memory, 0};
 	if (!findings_fact_decode(fact->value, &arena, &findings))

@@ -94,7 +94,7 @@ static bool evidence_gather(struct client *client, struct evidence *e)
 
 static bool reports_lost_vote(const struct engine_view *view, node_id reporter, node_id voter)
 {
-	_Alignas(16) uint8_t memory[4 * FACT_VALUE_ROOM];
+	alignas(16) uint8_t memory[4 * FACT_VALUE_ROOM];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct findings_fact findings;
 	struct bytes fact = vm_fact_of(view, reporter, FACT_KEY_FINDINGS);

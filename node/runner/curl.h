@@ -4,7 +4,6 @@
 #ifndef ESSAIM_CURL_H
 #define ESSAIM_CURL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define CURL_URL_MAX 4096

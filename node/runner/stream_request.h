@@ -7,7 +7,6 @@
 #define ESSAIM_STREAM_REQUEST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define REQUEST_STREAMS 3
 

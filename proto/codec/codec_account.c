@@ -27,7 +27,7 @@ size_t account_encode(const struct account *in, uint8_t *out, size_t capacity)
 
 bool account_decode(struct bytes in, struct account *out)
 {
-	_Alignas(16) uint8_t memory[4 * ACCOUNT_ROW_MAX];
+	alignas(16) uint8_t memory[4 * ACCOUNT_ROW_MAX];
 	struct arena arena = {memory, sizeof memory, 0};
 	const Essaim__Registry__Account *wire =
 	    arena_unpack(&arena, &essaim__registry__account__descriptor, in.data, in.size);

@@ -76,7 +76,7 @@ size_t drbd_row_encode(const struct drbd_row *in, uint8_t *out, size_t capacity)
 
 bool drbd_row_decode(struct bytes in, struct drbd_row *out)
 {
-	_Alignas(16) uint8_t memory[2 * DRBD_ROW_MAX];
+	alignas(16) uint8_t memory[2 * DRBD_ROW_MAX];
 	struct arena arena = {memory, sizeof memory, 0};
 	const Essaim__Registry__Drbd *wire =
 	    arena_unpack(&arena, &essaim__registry__drbd__descriptor, in.data, in.size);

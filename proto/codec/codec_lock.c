@@ -24,7 +24,7 @@ size_t lock_row_encode(const struct lock_row *in, uint8_t out[LOCK_ROW_MAX])
 
 bool lock_row_decode(struct bytes in, struct lock_row *out)
 {
-	_Alignas(16) uint8_t memory[2048];
+	alignas(16) uint8_t memory[2048];
 	struct arena arena = {memory, sizeof memory, 0};
 	const Essaim__Store__LockRow *wire =
 	    arena_unpack(&arena, &essaim__store__lock_row__descriptor, in.data, in.size);

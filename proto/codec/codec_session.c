@@ -99,14 +99,14 @@ static bool take_sessions(const WireList *in, instant now, struct session_list *
 size_t session_list_encode(const struct session_list *in, instant now, uint8_t *out,
                            size_t capacity)
 {
-	_Alignas(16) uint8_t memory[LIST_ARENA];
+	alignas(16) uint8_t memory[LIST_ARENA];
 	struct arena scratch = {memory, sizeof memory, 0};
 	return part_pack(&put_sessions(&scratch, in, now)->base, out, capacity);
 }
 
 bool session_list_decode(struct bytes in, instant now, struct session_list *out)
 {
-	_Alignas(16) uint8_t memory[LIST_ARENA];
+	alignas(16) uint8_t memory[LIST_ARENA];
 	struct arena arena = {memory, sizeof memory, 0};
 	const WireList *wire =
 	    arena_unpack(&arena, &essaim__registry__session_list__descriptor, in.data, in.size);
@@ -117,7 +117,7 @@ bool session_list_decode(struct bytes in, instant now, struct session_list *out)
 size_t session_file_encode(const struct web_sessions *in, const struct now *now, uint64_t boot_id,
                            uint8_t *out, size_t capacity)
 {
-	_Alignas(16) uint8_t memory[2 * LIST_ARENA];
+	alignas(16) uint8_t memory[2 * LIST_ARENA];
 	struct arena scratch = {memory, sizeof memory, 0};
 	Essaim__Registry__SessionFile wire = ESSAIM__REGISTRY__SESSION_FILE__INIT;
 	wire.shared = put_sessions(&scratch, &in->shared, now->boot);
@@ -141,7 +141,7 @@ static instant saved_at(const Essaim__Registry__SessionFile *file, const struct 
 bool session_file_decode(struct bytes in, const struct now *now, uint64_t boot_id,
                          struct web_sessions *out)
 {
-	_Alignas(16) uint8_t memory[2 * LIST_ARENA];
+	alignas(16) uint8_t memory[2 * LIST_ARENA];
 	struct arena arena = {memory, sizeof memory, 0};
 	const Essaim__Registry__SessionFile *wire =
 	    arena_unpack(&arena, &essaim__registry__session_file__descriptor, in.data, in.size);

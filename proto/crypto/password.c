@@ -7,7 +7,7 @@
 #define PASSES_MAX 16
 #define MEMORY_KIB_MAX (1024 * 1024)
 
-_Static_assert(PASSWORD_SALT_SIZE == crypto_pwhash_argon2id_SALTBYTES, "the salt's size");
+static_assert(PASSWORD_SALT_SIZE == crypto_pwhash_argon2id_SALTBYTES, "the salt's size");
 
 bool password_derive(const char *password, const struct password_hash *terms, struct hash *out)
 {

@@ -1,6 +1,5 @@
 #include "proto/text/text_file.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define UTF8_MARK "\xef\xbb\xbf"

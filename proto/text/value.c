@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -79,8 +80,7 @@ bool decimal_scan(const char **text, uint64_t *out)
 	const char *at = *text;
 	uint64_t value = 0;
 	for (; *at >= '0' && *at <= '9'; at++) {
-		if (__builtin_mul_overflow(value, 10, &value) ||
-		    __builtin_add_overflow(value, (uint64_t)(*at - '0'), &value))
+		if (ckd_mul(&value, value, 10) || ckd_add(&value, value, *at - '0'))
 			return false;
 	}
 	if (at == *text)
@@ -173,9 +173,8 @@ static const char *quantity_add(const struct quantity *q, uint64_t grain, uint64
 	                    (grains % BILLION * q->billionths + BILLION - 1) / BILLION;
 	if (q->unit == 1 && q->billionths != 0)
 		return "this unit has no fractions";
-	if (__builtin_mul_overflow(q->whole, q->unit, &whole) ||
-	    __builtin_add_overflow(*total, whole, total) ||
-	    __builtin_add_overflow(*total, fraction * grain, total) || *total > max)
+	if (ckd_mul(&whole, q->whole, q->unit) || ckd_add(total, *total, whole) ||
+	    ckd_add(total, *total, fraction * grain) || *total > max)
 		return "it is too large";
 	return NULL;
 }

@@ -4,7 +4,6 @@
 #ifndef ESSAIM_WEEKDAYS_H
 #define ESSAIM_WEEKDAYS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WEEKDAYS_ALL 0x7fU

@@ -16,7 +16,6 @@
 #ifndef ESSAIM_CHECK_AVAILABILITY_H
 #define ESSAIM_CHECK_AVAILABILITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct machine;

@@ -10,8 +10,6 @@
 #ifndef ESSAIM_CHECK_HARM_H
 #define ESSAIM_CHECK_HARM_H
 
-#include <stdbool.h>
-
 struct machine;
 struct trace;
 struct world;

@@ -86,7 +86,7 @@ static void describe(const struct migration_world *m, const struct migration_hos
 bool migration_hosts_report(const struct migration_world *machines, uint32_t count, uint32_t node,
                             struct bytes key, struct fact_view *out)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static uint8_t value[4096];
 	static struct vm_page page;
 	const struct migration_world *defined[MODEL_MACHINES_MAX];

@@ -114,7 +114,7 @@ static void crashed(struct host *h)
 
 static uint32_t placement(struct hosts *w)
 {
-	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
+	static alignas(16) uint8_t memory[VM_ROW_ARENA];
 	const struct kept_row *kept =
 	    hosts_find(&w->committed, REGISTRY_MACHINE, text_bytes("web"));
 	struct vm_row row = {0};

@@ -70,7 +70,7 @@ static bool fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_v
 {
 	static const struct dirs_seen dirs = {
 	    1, {{.storage = "local", .path = "/srv", .state = INVENTORY_SEEN, .writable = true}}};
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 	static uint8_t value[512];
 	struct arena arena = {scratch, sizeof scratch, 0};
 	if (key.size != strlen(FACT_KEY_DIRS) || memcmp(key.data, FACT_KEY_DIRS, key.size) != 0)

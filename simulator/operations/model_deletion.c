@@ -90,7 +90,7 @@ static bool fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_v
 	                                  .state = INVENTORY_SEEN,
 	                                  .mounted = true,
 	                                  .writable = true}}};
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 	static uint8_t value[1024];
 	static struct vm_page page;
 	struct arena arena = {scratch, sizeof scratch, 0};

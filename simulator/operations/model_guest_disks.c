@@ -272,7 +272,7 @@ static bool fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_v
 	                                        .writable = true,
 	                                        .size = 1 << 30,
 	                                        .free = 1 << 30}}};
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 	static uint8_t value[1024];
 	static struct vm_page page;
 	struct arena arena = {scratch, sizeof scratch, 0};

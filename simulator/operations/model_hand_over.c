@@ -41,7 +41,7 @@ struct state {
 
 static struct vm_row machine_of(const struct hosts *w)
 {
-	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
+	static alignas(16) uint8_t memory[VM_ROW_ARENA];
 	struct vm_row row = {0};
 	vm_row_decode(hosts_find(&w->committed, REGISTRY_MACHINE, text_bytes("web"))->value->bytes,
 	              &(struct arena){memory, sizeof memory, 0}, &row);

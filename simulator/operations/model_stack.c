@@ -58,7 +58,7 @@ static duration ask(struct hosts *w, uint32_t index, struct engine_request *out)
 
 static bool fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_view *out)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static uint8_t value[1024];
 	static struct drbd_page page;
 	struct drbd_head head = {.state = INVENTORY_SEEN, .page_count = 1, .resource_count = 1};

@@ -291,7 +291,7 @@ static void crashed(struct host *h)
 
 static node_id placement(const struct hosts *w, const struct migration_world *m)
 {
-	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
+	static alignas(16) uint8_t memory[VM_ROW_ARENA];
 	struct vm_row row;
 	const struct kept_row *kept =
 	    hosts_find(&w->committed, REGISTRY_MACHINE, text_bytes(migration_hosts_name(m)));

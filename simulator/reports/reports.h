@@ -7,7 +7,6 @@
 #define ESSAIM_REPORTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 struct report_options {

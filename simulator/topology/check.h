@@ -4,7 +4,6 @@
 #ifndef ESSAIM_TOPOLOGY_CHECK_H
 #define ESSAIM_TOPOLOGY_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "simulator/reports/reports.h"

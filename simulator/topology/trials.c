@@ -42,8 +42,8 @@ static int play(struct stage *stage, const struct topology *t, const struct scen
 	return result;
 }
 
-static _Noreturn void run_child(struct stage *stage, const struct trials *trials, uint32_t index,
-                                int fd)
+[[noreturn]] static void run_child(struct stage *stage, const struct trials *trials, uint32_t index,
+                                   int fd)
 {
 	instant zero = stage->world->now;
 	FILE *out = fdopen(fd, "w");

@@ -5,8 +5,6 @@
 #ifndef ESSAIM_GUEST_FAULTS_H
 #define ESSAIM_GUEST_FAULTS_H
 
-#include <stdbool.h>
-
 struct fault;
 struct world;
 

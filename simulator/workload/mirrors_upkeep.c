@@ -44,7 +44,7 @@ static void publish_if_changed(struct world *w, struct machine *host, const stru
 /* "Protected" and live migration depend on what both hosts report. */
 static void report(struct world *w, struct machine *host, const struct now *now)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static struct drbd_page page;
 	static uint8_t value[FACT_VALUE_ROOM];
 	struct arena scratch = {memory, sizeof memory, 0};

@@ -9,7 +9,6 @@
 #define ESSAIM_MUTATION_SELECT_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 

@@ -112,7 +112,7 @@ static bool count_running(void *context, const struct engine_member *node, const
 
 static void read_memory(const struct engine_view *view, struct placement_host *host)
 {
-	_Alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
+	alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct fact_view fact;
 	struct host_fact told;

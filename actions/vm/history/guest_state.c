@@ -32,9 +32,9 @@ static bool read_disk(json_t *object, struct state_disk *out)
 	       disk_end_read(object, &out->end);
 }
 
-_Static_assert(offsetof(struct guest_state, count) < offsetof(struct guest_state, disks) &&
-                   offsetof(struct guest_state, disks) < offsetof(struct guest_state, guest),
-               "the cache keeps the count, and not the pointers of the guest");
+static_assert(offsetof(struct guest_state, count) < offsetof(struct guest_state, disks) &&
+                  offsetof(struct guest_state, disks) < offsetof(struct guest_state, guest),
+              "the cache keeps the count, and not the pointers of the guest");
 
 static bool read_disks(struct bytes text, struct guest_state *out)
 {

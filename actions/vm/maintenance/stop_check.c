@@ -56,7 +56,7 @@ bool stop_fact(const struct stop_check *c, node_id node, const char *key, struct
 
 bool stop_expects_reports(const struct stop_check *c)
 {
-	_Alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
+	alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct fact_view fact;
 	struct host_fact host;

@@ -34,7 +34,7 @@ const struct drbd_holder *stop_peer_in(const struct drbd_holder *holders,
 /* False unless we have what that member says of its DRBD now. */
 static bool current_head(const struct stop_check *c, node_id node, struct drbd_head *out)
 {
-	_Alignas(16) uint8_t memory[8192];
+	alignas(16) uint8_t memory[8192];
 	struct arena arena = {memory, sizeof memory, 0};
 	const struct stop_answer *answer = stop_answer_of(c, node);
 	char key[FACT_KEY_MAX + 1];

@@ -7,8 +7,6 @@
 #ifndef ESSAIM_CLI_HOST_CERTIFICATE_H
 #define ESSAIM_CLI_HOST_CERTIFICATE_H
 
-#include <stdbool.h>
-
 struct host_certificate {
 	char key[64], authority[64]; /* fingerprints: "SHA256:..." */
 };

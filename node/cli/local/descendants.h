@@ -4,7 +4,6 @@
 #ifndef ESSAIM_DESCENDANTS_H
 #define ESSAIM_DESCENDANTS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

@@ -157,7 +157,7 @@ static int list_files(json_t *args, json_t *files, struct failure *f)
 /* ---- reading a file here ---- */
 
 /* In a build folder, the helper lies below the client. */
-static _Noreturn void run_helper(const char *request)
+[[noreturn]] static void run_helper(const char *request)
 {
 	char self[PATH_MAX] = "", path[PATH_MAX + 32];
 	if (readlink("/proc/self/exe", self, sizeof self - 1) > 0) {

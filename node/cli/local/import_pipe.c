@@ -49,7 +49,7 @@ static bool copy(int from, int to, size_t limit)
 	return true;
 }
 
-static _Noreturn void feed(int fd, pid_t parent)
+[[noreturn]] static void feed(int fd, pid_t parent)
 {
 	signal(SIGTERM, end_child);
 	signal(SIGINT, end_child);

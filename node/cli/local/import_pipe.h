@@ -8,7 +8,6 @@
 #ifndef ESSAIM_CLI_IMPORT_PIPE_H
 #define ESSAIM_CLI_IMPORT_PIPE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct import_pipe {

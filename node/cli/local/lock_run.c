@@ -125,7 +125,7 @@ static int fail_lost(struct failure *f, const char *why)
 }
 
 /* The supervisor releases the lock, because it outlives a client that is killed. */
-static _Noreturn void become_supervisor(const struct lock *lock, int channel, int signals)
+[[noreturn]] static void become_supervisor(const struct lock *lock, int channel, int signals)
 {
 	const json_t *words = json_object_get(lock->in->args, "command");
 	char **command = calloc(json_array_size(words) + 1, sizeof *command), fence[24];

@@ -44,7 +44,8 @@ static bool may_pass_terminal(void)
 	       !S_ISFIFO(out.st_mode);
 }
 
-static _Noreturn void become_command(const struct supervision *s, pid_t supervisor, bool foreground)
+[[noreturn]] static void become_command(const struct supervision *s, pid_t supervisor,
+                                        bool foreground)
 {
 	pid_t self = getpid();
 	sigset_t none;

@@ -80,7 +80,7 @@ static int find_operation(const struct upload *u, json_int_t *out_number, struct
 
 /* ---- the child ---- */
 
-static _Noreturn void give_up(const struct upload *u, const char *reason)
+[[noreturn]] static void give_up(const struct upload *u, const char *reason)
 {
 	struct failure ignored = {0};
 	json_int_t number;
@@ -140,7 +140,7 @@ static bool ignore_event(void *context, const json_t *event)
 	return true;
 }
 
-static _Noreturn void feed(const struct upload *u, pid_t parent)
+[[noreturn]] static void feed(const struct upload *u, pid_t parent)
 {
 	json_t *args = json_pack("{s:s}", "stamp", u->stamp);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);

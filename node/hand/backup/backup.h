@@ -105,7 +105,7 @@ bool restic_wait(void);
 /* Was the last command given up because the repository did not answer? */
 bool restic_was_silent(void);
 /* Fails with restic's reason: "cannot ACTION 'REPOSITORY': ...". */
-_Noreturn void restic_fail(const char *action);
+[[noreturn]] void restic_fail(const char *action);
 /* What the last command has printed on stderr, as one line. */
 const char *restic_errors(void);
 void restic_run(const char *const *words, const char *action);
@@ -117,7 +117,7 @@ void restic_interrupt(void);
 /* Starts `restic mount` for one guest's snapshots, and returns its root folder. */
 int restic_mount(const char *host);
 /* For an error in that folder. */
-_Noreturn void restic_fail_reading(void);
+[[noreturn]] void restic_fail_reading(void);
 /* Starts essaim-guest-files, and returns the FUSE device of its working directory. */
 int guest_files_start(const char *const *words, int output, int report);
 

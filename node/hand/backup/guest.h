@@ -11,7 +11,7 @@
 /* NULL: libvirt does not answer. */
 virConnectPtr guest_connect(void);
 virDomainPtr guest_find(const char *uuid);
-_Noreturn void guest_fail(const char *action);
+[[noreturn]] void guest_fail(const char *action);
 /* For a snapshot. The second returns whether nothing is left to thaw. */
 enum consistency guest_freeze(virDomainPtr domain);
 bool guest_thaw(virDomainPtr domain);

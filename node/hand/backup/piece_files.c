@@ -97,7 +97,7 @@ static void on_getattr(fuse_req_t request, fuse_ino_t inode, struct fuse_file_in
 static void on_readdir(fuse_req_t request, fuse_ino_t inode, size_t size, off_t at,
                        struct fuse_file_info *info)
 {
-	_Alignas(uint64_t) char entries[4096];
+	alignas(uint64_t) char entries[4096];
 	char name[NAME_SIZE];
 	struct file child;
 	size_t used = 0, room = smaller(size, sizeof entries);

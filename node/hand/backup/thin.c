@@ -155,7 +155,7 @@ bool thin_pool_is_short(const struct thin_volume *volume)
 /* An administrator can switch the counters off, so a read must show that they work. */
 void thin_expect_changes(struct thin_volume *volume)
 {
-	static _Alignas(IMAGE_BLOCK) uint8_t block[IMAGE_BLOCK];
+	static alignas(IMAGE_BLOCK) uint8_t block[IMAGE_BLOCK];
 	uint64_t before = 0, after = 0;
 	int fd = open(volume->path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 	volume->changes = true;

@@ -29,7 +29,7 @@
 #define EXPORTS_PATH RESTIC_FOLDER "/exports"
 #define EXPORT_SLOTS 8 /* for each image: locks on bytes of that file */
 
-static _Thread_local char reason[400];
+static thread_local char reason[400];
 
 #define EXPLAIN(error, ...) (say(reason, sizeof reason, __VA_ARGS__), (error))
 

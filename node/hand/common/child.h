@@ -7,7 +7,6 @@
 #ifndef ESSAIM_HAND_COMMON_CHILD_H
 #define ESSAIM_HAND_COMMON_CHILD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define CHILD_NOT_RUN 127  /* as in a shell */
@@ -21,7 +20,7 @@ struct child_files {
 #define CHILD_FILES(in, out, error) ((struct child_files){(in), (out), (error), false})
 
 /* Replaces this process. `words` ends with NULL. */
-_Noreturn void child_exec(const char *const *words, struct child_files files);
+[[noreturn]] void child_exec(const char *const *words, struct child_files files);
 /* Returns its process ID, or -1 with errno. */
 pid_t child_start(const char *const *words, struct child_files files);
 /* Returns its exit code, or one of the two above. `child` may be -1. */

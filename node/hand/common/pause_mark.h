@@ -5,8 +5,6 @@
 #ifndef ESSAIM_HAND_COMMON_PAUSE_MARK_H
 #define ESSAIM_HAND_COMMON_PAUSE_MARK_H
 
-#include <stdbool.h>
-
 #define PAUSE_MARKS "/run/essaim-pause"
 
 enum pause_state { PAUSE_NONE, PAUSE_IN_TIME, PAUSE_LATE, PAUSE_ABANDONED };

@@ -5,8 +5,6 @@
 #ifndef ESSAIM_HAND_COMMON_ZVOL_LINK_H
 #define ESSAIM_HAND_COMMON_ZVOL_LINK_H
 
-#include <stdbool.h>
-
 #define ZVOL_NAME_SIZE 256
 #define ZVOL_BLOCK_BYTES 16384 /* of those that essaim creates */
 #define ZVOL_WRONG_LINK "the link %s leads to another volume or to a partition"

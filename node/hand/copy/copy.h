@@ -40,10 +40,11 @@
 
 /* ---- system.c ---- */
 
-_Noreturn void fail_with(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[noreturn]] void fail_with(int status, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 #define fail(...) fail_with(COPY_FAILED, __VA_ARGS__)
 /* "cannot ACTION 'PATH': " and errno's text. */
-_Noreturn void fail_errno(const char *action, const char *path);
+[[noreturn]] void fail_errno(const char *action, const char *path);
 extern void (*fail_listener)(const char *reason);
 
 void require_qemu_tools(void);

@@ -28,7 +28,7 @@ struct image {
 };
 
 struct image_window {
-	_Alignas(IMAGE_BLOCK) uint8_t bytes[IMAGE_WINDOW + 2 * IMAGE_BLOCK];
+	alignas(IMAGE_BLOCK) uint8_t bytes[IMAGE_WINDOW + 2 * IMAGE_BLOCK];
 };
 
 void image_open_source(const char *path, bool qcow2, struct image *out);

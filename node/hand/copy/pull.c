@@ -60,7 +60,7 @@ static void show_progress(struct progress *progress, uint64_t more_bytes)
 	        (unsigned long long)progress->total_bytes);
 }
 
-static _Noreturn void interrupted(struct pull *p, const char *what, const char *detail)
+[[noreturn]] static void interrupted(struct pull *p, const char *what, const char *detail)
 {
 	verify_finish(&p->verifier);
 	image_close(&p->image);
@@ -168,7 +168,7 @@ static bool has_data(struct pull *p, const struct extent *extent)
 	    extent->hash);
 }
 
-static _Noreturn void fail_written(const struct pull *p)
+[[noreturn]] static void fail_written(const struct pull *p)
 {
 	fail("'%s' was written to during the copy: stop what uses it and try again",
 	     p->disk->from.path);

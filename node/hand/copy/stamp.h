@@ -4,7 +4,6 @@
 #ifndef ESSAIM_STAMP_H
 #define ESSAIM_STAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -45,7 +45,7 @@ void require_qemu_tools(void)
 
 const char *helper_path(const char *name)
 {
-	static _Thread_local char path[PATH_MAX];
+	static thread_local char path[PATH_MAX];
 	char self[PATH_MAX] = "";
 	if (readlink("/proc/self/exe", self, sizeof self - 1) <= 0)
 		fail_errno("read", "/proc/self/exe");

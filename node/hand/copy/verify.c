@@ -25,7 +25,7 @@ bool hash_matches(struct bytes data, const uint8_t hash[EXTENT_HASH_SIZE])
 	return memcmp(actual, hash, sizeof actual) == 0;
 }
 
-static _Noreturn void fail_differs(const struct image *image, uint64_t offset)
+[[noreturn]] static void fail_differs(const struct image *image, uint64_t offset)
 {
 	fail("verification failed: '%s' does not return what was written at byte %llu; check the "
 	     "target's disk",

@@ -161,7 +161,7 @@ void backing_note_size(const struct resource *resource)
 /* NULL, with errno: the disk cannot be read. */
 static const uint8_t *read_last_block(const struct resource *resource)
 {
-	static _Alignas(SUPERBLOCK_SIZE) uint8_t block[SUPERBLOCK_SIZE];
+	static alignas(SUPERBLOCK_SIZE) uint8_t block[SUPERBLOCK_SIZE];
 	int fd = open(resource->own->backing, O_RDONLY | O_DIRECT | O_CLOEXEC);
 	if (fd < 0)
 		return NULL;

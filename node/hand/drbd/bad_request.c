@@ -94,7 +94,7 @@ static void read_io_times(const struct resource *resource, char out[2][24])
 	fclose(in);
 }
 
-static _Noreturn void fail_and_suspend(const struct resource *resource)
+[[noreturn]] static void fail_and_suspend(const struct resource *resource)
 {
 	char before[2][24] = {"", ""}, after[2][24] = {"", ""};
 	struct netlink link = netlink_open();

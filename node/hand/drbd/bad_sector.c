@@ -145,7 +145,7 @@ static void require_readable(const struct resource *resource, enum note note, ui
 /* The resource is locked meanwhile, so a large volume takes several calls. */
 static void scan(const struct resource *resource)
 {
-	static _Alignas(BITMAP_BLOCK) uint8_t chunk[SCAN_CHUNK];
+	static alignas(BITMAP_BLOCK) uint8_t chunk[SCAN_CHUNK];
 	const char *name = resource->row.name;
 	instant until = monotonic_now() + SCAN_TIME;
 	uint64_t size = backing_recorded_size(resource);

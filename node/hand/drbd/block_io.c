@@ -76,7 +76,7 @@ static void read_chunk(struct position at, size_t size, uint8_t *out)
 /* Leaving equal chunks alone keeps a thin copy thin, and makes a repeated transfer cheap. */
 static bool transfer_chunk(struct position from, struct position to, size_t size, bool write)
 {
-	static _Alignas(ALIGNMENT) uint8_t wanted[CHUNK], present[CHUNK];
+	static alignas(ALIGNMENT) uint8_t wanted[CHUNK], present[CHUNK];
 	read_chunk(from, size, wanted);
 	check_io(pread(to.device->fd, present, size, (off_t)to.offset), size, "read", to);
 	bool equal = memcmp(wanted, present, size) == 0;

@@ -28,7 +28,7 @@ static bool kernel_is_affected(void)
 }
 
 /* It cannot be killed while it waits, so it keeps only `probing` of the helper's files. */
-static _Noreturn void open_device(const struct resource *resource, int probing)
+[[noreturn]] static void open_device(const struct resource *resource, int probing)
 {
 	dup2(probing, STDIN_FILENO);
 	closefrom(STDIN_FILENO + 1);

@@ -148,7 +148,7 @@ static bool continue_unless_cut_off(const struct resource *resource)
 }
 
 /* DRBD calls no handler when the peer returns, and the daemon may be dead. */
-static _Noreturn void await_end_of_freeze(const struct resource *resource)
+[[noreturn]] static void await_end_of_freeze(const struct resource *resource)
 {
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	for (int fd = 0; null >= 0 && fd <= STDERR_FILENO; fd++)

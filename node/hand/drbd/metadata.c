@@ -20,7 +20,7 @@
 
 /* Big-endian and without a checksum. DRBD 8 and 9 have these fields in the same places. */
 struct superblock {
-	_Alignas(BITMAP_BLOCK) uint64_t sectors;
+	alignas(BITMAP_BLOCK) uint64_t sectors;
 	uint64_t identifiers[6];
 	uint32_t flags, magic, metadata_sectors, log_offset, log_extents, bitmap_offset;
 	uint32_t bytes_per_bit, request_size, peers; /* `peers` only in DRBD 9 */

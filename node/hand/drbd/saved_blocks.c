@@ -40,7 +40,7 @@ static struct {
 	bool changed[BLOCKS_MAX];
 } set;
 
-static _Alignas(BITMAP_BLOCK) uint8_t buffer[BITMAP_END];
+static alignas(BITMAP_BLOCK) uint8_t buffer[BITMAP_END];
 
 /* ---- the files ---- */
 

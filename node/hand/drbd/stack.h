@@ -27,6 +27,6 @@ void stack_release(const struct resource *resource);
 /* Whether a device-mapper device lies on it, directly or not, whose UUID starts with `prefix`. */
 bool device_has_mapping(const struct resource *resource, const char *prefix);
 /* Fails with the mappings, mounts and processes on the device, or else with `fallback`. */
-_Noreturn void fail_naming_users(const struct resource *resource, const char *fallback);
+[[noreturn]] void fail_naming_users(const struct resource *resource, const char *fallback);
 
 #endif

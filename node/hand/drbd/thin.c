@@ -86,7 +86,7 @@ bool thin_exposes_old_data(const struct resource *resource)
 /* BLKZEROOUT is refused while DRBD has claimed the device. */
 void thin_fill_with_zeros(const struct resource *resource)
 {
-	static _Alignas(4096) uint8_t zeros[REQUEST_MAX];
+	static alignas(4096) uint8_t zeros[REQUEST_MAX];
 	uint64_t size = resource->row.size / 4096 * 4096;
 	int fd = open(resource->own->backing, O_WRONLY | O_DIRECT | O_CLOEXEC);
 	bool written = fd >= 0;

@@ -22,7 +22,6 @@
 #include <archive_entry.h>
 #include <jansson.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 
@@ -79,7 +78,7 @@ extern const struct driver ext4_driver, ntfs_driver;
 /* ---- main.c ---- */
 
 /* Ends the program with that error. `disk` may be NULL. */
-_Noreturn void give_up(const char *disk, bool missing, const char *format, ...)
+[[noreturn]] void give_up(const char *disk, bool missing, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* ---- layout.c ---- */

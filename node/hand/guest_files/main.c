@@ -18,7 +18,7 @@
 static struct file_system all[FILE_SYSTEMS_MAX];
 static size_t count;
 
-static _Noreturn void report(json_t *result)
+[[noreturn]] static void report(json_t *result)
 {
 	const char *text = json_dumps(result, JSON_COMPACT);
 	_exit(text != NULL && fputs(text, stderr) >= 0 ? 0 : 1);
@@ -50,7 +50,7 @@ static struct file_system *named_by(const char *path, const char **out_rest)
 	return NULL;
 }
 
-static _Noreturn void refuse_missing(const char *path)
+[[noreturn]] static void refuse_missing(const char *path)
 {
 	char others[1024] = "";
 	const char *disk = NULL;

@@ -190,8 +190,8 @@ static char *settings_of(const struct source *source)
 	return text;
 }
 
-static _Noreturn void run_driver(int archive, int errors, const char *uuid, const char *volume,
-                                 const char *settings)
+[[noreturn]] static void run_driver(int archive, int errors, const char *uuid, const char *volume,
+                                    const char *settings)
 {
 	char self[PATH_MAX] = "", driver[PATH_MAX];
 	prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -18,7 +18,7 @@
 #define DESCRIPTOR_MAX (256 * 1024)
 #define CHECK_FOUND_LEAKS 3 /* Leaked clusters lose no data. */
 
-static _Noreturn void refuse(const json_t *disk, const char *reason)
+[[noreturn]] static void refuse(const json_t *disk, const char *reason)
 {
 	fail("%s, '%s', cannot be imported: %s", json_text(disk, "device"),
 	     json_text(disk, json_member(disk, "member") != NULL ? "member" : "path"), reason);

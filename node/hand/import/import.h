@@ -54,7 +54,7 @@ void stream_open(const json_t *request, bool whole, struct stream *out);
 size_t stream_read(struct stream *s, void *out, size_t size);
 void stream_require(struct stream *s, void *out, size_t size);
 /* Names the decompressor's complaint instead, if it has one. */
-_Noreturn void stream_fail(struct stream *s, const char *reason);
+[[noreturn]] void stream_fail(struct stream *s, const char *reason);
 /* With `verify` it reads the rest, so that the decompressor compares its checksum. */
 void stream_close(struct stream *s, bool verify);
 /* Returns the header's bytes, which the caller frees. */
@@ -66,7 +66,7 @@ uint8_t *stream_vma_header(struct stream *s, struct vma_header *out);
 const char *stream_next_member(struct stream *s, uint64_t *out_size);
 /* The start of that member. The caller frees it. */
 char *stream_member_start(struct stream *s, size_t limit, size_t *out_size);
-_Noreturn void stream_fail_tar(struct stream *s);
+[[noreturn]] void stream_fail_tar(struct stream *s);
 
 /* ---- source.c ---- */
 

@@ -5,7 +5,6 @@
 #define ESSAIM_IMPORT_VLANS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /*
  * The bridge for the card's tag on the successor of its old bridge, or "none". NULL: it has no tag,

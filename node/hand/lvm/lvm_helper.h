@@ -14,7 +14,6 @@
 #ifndef ESSAIM_LVM_HELPER_H
 #define ESSAIM_LVM_HELPER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -25,14 +24,15 @@
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* Prints one line on stderr and exits. */
-_Noreturn void fail_with(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[noreturn]] void fail_with(int status, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 #define refuse(...) fail_with(LVM_NOT_RUN, __VA_ARGS__)
 /* Returns `memory`, or refuses if it is NULL. */
 void *allocated(void *memory);
 /* The path of a program of the hand's table; NULL if it is not installed. */
 const char *tool_path(unsigned program);
 /* Replaces this process. `words` starts with the path and ends with NULL. */
-_Noreturn void tool_exec(const char *const *words);
+[[noreturn]] void tool_exec(const char *const *words);
 /* Returns stdout and stderr together; the caller frees them. */
 char *tool_run(const char *const *words, bool *out_succeeded);
 /* The same, but refuses if the tool fails. */

@@ -74,7 +74,7 @@ static void protect_backing_disks(struct lvm_call *call, const struct hidden_dev
  * An existing mapping may be older than the metadata. A refresh corrects its size but keeps a
  * snapshot's table of copied blocks, so the mapping is built anew unless a volume is open.
  */
-static _Noreturn void activate(struct lvm_call *call, char *const *volumes)
+[[noreturn]] static void activate(struct lvm_call *call, char *const *volumes)
 {
 	bool deactivated;
 	free(tool_run(compose(call, WORDS("lvchange", "--yes", "-an"), volumes), &deactivated));
@@ -85,7 +85,7 @@ static _Noreturn void activate(struct lvm_call *call, char *const *volumes)
 
 /* stdin is a socket. The caller pauses a guest between the two bytes, when the settings are ready.
  */
-static _Noreturn void create_when_told(struct lvm_call *call, char *const *arguments)
+[[noreturn]] static void create_when_told(struct lvm_call *call, char *const *arguments)
 {
 	char byte = '+';
 	if (write(STDIN_FILENO, &byte, 1) != 1 || read(STDIN_FILENO, &byte, 1) != 1)

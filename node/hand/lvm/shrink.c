@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -108,8 +109,7 @@ static void examine_file_system(struct shrink *s)
 	while (strstr(header, "\nFilesystem magic number:") != NULL)
 		header = field(header, "\nFilesystem magic number:");
 	s->block_size = number(field(header, "\nBlock size:"));
-	if (__builtin_mul_overflow(number(field(header, "\nBlock count:")), s->block_size,
-	                           &s->file_system_size))
+	if (ckd_mul(&s->file_system_size, number(field(header, "\nBlock count:")), s->block_size))
 		refuse("the superblock is damaged: e2fsck -f %s", s->path);
 	s->clean = strncmp(field(header, "\nFilesystem state:"), "clean\n", 6) == 0 &&
 	           strstr(header, "needs_recovery") == NULL;

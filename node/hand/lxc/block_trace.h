@@ -7,7 +7,6 @@
 #define ESSAIM_BLOCK_TRACE_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -1,7 +1,6 @@
 /*
  * cpu_spread.c: chooses the CPUs of each container.
  */
-#include <stdbool.h>
 
 #include "node/hand/lxc/cpu_sets.h"
 

@@ -68,7 +68,7 @@ bool file_write(const char *path, const char *text);
 bool file_replace(const char *path, const char *text, bool sync);
 
 /* child_exec with the umask that a guest expects. */
-_Noreturn void tool_exec(const char *const *words, struct child_files files);
+[[noreturn]] void tool_exec(const char *const *words, struct child_files files);
 /* The tool is killed when the caller ends. Returns its process ID, or -1. */
 pid_t tool_start(const char *const *words, struct child_files files);
 /* Like child_wait. `out` gets the beginning of what it has printed, on both outputs. */

@@ -32,7 +32,7 @@ static int connection = -1;
 struct call_message {
 	struct iovec text;
 	struct msghdr header;
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(FILES * sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(FILES * sizeof(int))];
 };
 
 static void message_init(struct call_message *e, void *text, size_t size)

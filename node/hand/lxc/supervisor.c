@@ -138,7 +138,7 @@ static int mount_root(struct run *r)
 
 /* ---- LXC ---- */
 
-static _Noreturn void become_lxc(const struct run *r)
+[[noreturn]] static void become_lxc(const struct run *r)
 {
 	char path[PATH_MAX];
 	int log = open(run_path(r->uuid, RUN_LOG),

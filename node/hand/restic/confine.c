@@ -8,7 +8,6 @@
 #include <linux/capability.h>
 #include <pwd.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>

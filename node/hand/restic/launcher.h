@@ -25,8 +25,6 @@
 #ifndef ESSAIM_HAND_RESTIC_LAUNCHER_H
 #define ESSAIM_HAND_RESTIC_LAUNCHER_H
 
-#include <stdbool.h>
-
 #define RESTIC_PATH "/usr/bin/restic"
 #define RESTIC_FOLDER "/run/essaim-restic"
 #define RESTIC_SOCKET RESTIC_FOLDER "/socket"

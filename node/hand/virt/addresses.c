@@ -55,7 +55,7 @@ static json_t *ask(virDomainPtr domain, const char *xml, unsigned source)
 /* ---- agents: each worker is a process, so that one that hangs can be killed ---- */
 
 /* Sends [UUID, ADDRESSES] for every AGENT_WORKERSth of the [UUID, XML] in `guests`. */
-static _Noreturn void ask_agents(const char *uri, const json_t *guests, size_t first, int fd)
+[[noreturn]] static void ask_agents(const char *uri, const json_t *guests, size_t first, int fd)
 {
 	char text[MESSAGE_MAX];
 	virConnectPtr libvirt = virConnectOpen(uri);

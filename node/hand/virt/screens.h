@@ -6,7 +6,6 @@
 #define ESSAIM_VIRT_SCREENS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define SCREEN_OBSTACLE_SIZE 160
 

@@ -5,7 +5,6 @@
 #define ESSAIM_VIRT_XPATH_H
 
 #include <libxml/tree.h>
-#include <stdbool.h>
 
 struct xpath_value {
 	char text[512];

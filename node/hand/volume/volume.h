@@ -84,7 +84,7 @@ static inline void disk_activate(const struct disk_end *end, bool anew)
 
 /* ---- node/hand/copy/targets.c, for `create` ---- */
 
-_Noreturn void target_fail_taken(const struct new_disk *target);
+[[noreturn]] void target_fail_taken(const struct new_disk *target);
 void target_require_space(const struct new_disk *target);
 
 /* ---- device.c, for drivers that have nothing to do ---- */

@@ -5,7 +5,6 @@
 #define ESSAIM_CERTIFICATE_H
 
 #include <openssl/types.h>
-#include <stdbool.h>
 #include <time.h>
 
 #include "proto/error.h"

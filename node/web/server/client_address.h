@@ -6,7 +6,6 @@
 #define ESSAIM_CLIENT_ADDRESS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 #include "node/control/forwarding.h"
 

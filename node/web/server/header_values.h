@@ -7,7 +7,6 @@
 #ifndef ESSAIM_HEADER_VALUES_H
 #define ESSAIM_HEADER_VALUES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The path and query of a request's target. NULL unless it has a path, and no blank or control. */

@@ -9,7 +9,6 @@
 
 #include <event2/buffer.h>
 #include <event2/event.h>
-#include <stdbool.h>
 
 #define PIECE_SIZE ((size_t)64 * 1024)
 

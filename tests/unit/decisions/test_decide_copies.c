@@ -111,7 +111,7 @@ static void an_outdated_copy_is_used_only_if_the_other_is_lost(void **state)
 			report_resource(
 			    B, side_of(is("failed-primary") ? "Primary" : "Secondary", disk, NULL));
 		uint8_t head[64];
-		static _Alignas(16) uint8_t memory[8192];
+		static alignas(16) uint8_t memory[8192];
 		size_t size =
 		    drbd_head_encode(&(struct drbd_head){.state = INVENTORY_STUCK},
 		                     &(struct arena){memory, sizeof memory, 0}, head, sizeof head);
@@ -255,7 +255,7 @@ static void each_half_of_a_classic_stack_keeps_its_own_machines(void **state)
 
 static void report_stack_group(void)
 {
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 	static struct lvm_head head = {.state = INVENTORY_SEEN,
 	                               .page_count = 1,
 	                               .group_count = 1,

@@ -226,7 +226,7 @@ static void one_unseen_storage_is_enough_to_wait(void **state)
 
 static void report_group(node_id node, const char *name, const char *uuid)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static struct lvm_head head = {.state = INVENTORY_SEEN, .group_count = 1};
 	uint8_t value[1024];
 	say(head.groups[0].name, sizeof head.groups[0].name, "%s", name);

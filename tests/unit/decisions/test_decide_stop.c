@@ -24,7 +24,7 @@ static void set_observes(bool observes)
 
 static void set_drbd_head(struct drbd_head head)
 {
-	_Alignas(16) uint8_t memory[4096], value[1024];
+	alignas(16) uint8_t memory[4096], value[1024];
 	size_t size =
 	    drbd_head_encode(&head, &(struct arena){memory, sizeof memory, 0}, value, sizeof value);
 	set_fact(A, FACT_KEY_DRBD, (struct bytes){value, size});

@@ -6,7 +6,6 @@
 #define ESSAIM_VIRT_NODES_H
 
 #include <libxml/tree.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The element as text, which the caller frees, or NULL. */

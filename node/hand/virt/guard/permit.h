@@ -4,8 +4,6 @@
 #ifndef ESSAIM_VIRT_PERMIT_H
 #define ESSAIM_VIRT_PERMIT_H
 
-#include <stdbool.h>
-
 #define PERMIT_SOCKET "/run/essaim/essaim.sock"
 
 /*

@@ -9,7 +9,6 @@
 #define ESSAIM_MIGRATE_PAUSE_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 /*
  * Call it once, before the migration. It takes `domain`, whose connection must be newer than the

@@ -334,7 +334,7 @@ static int save_attached(struct mirror *m, instant closed)
 
 /* ---- all attached machines ---- */
 
-static _Noreturn void save_in_child(const char *name)
+[[noreturn]] static void save_in_child(const char *name)
 {
 	char uuid[VM_UUID_TEXT];
 	struct mirror m = {0};

@@ -1,7 +1,6 @@
 #include "node/hand/virt/state/state_slots.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
 

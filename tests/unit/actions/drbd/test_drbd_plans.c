@@ -63,7 +63,7 @@ static bool fact(void *context, node_id owner, struct bytes key, struct fact_vie
 {
 	static const struct drbd_head head = {.state = INVENTORY_SEEN, .page_count = 1};
 	static struct drbd_page page;
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH], value[1024];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH], value[1024];
 	struct arena arena = {memory, sizeof memory, 0};
 	page.resource_count = 1;
 	page.resources[0] = (struct drbd_resource){.name = "essaim-1000",

@@ -59,7 +59,7 @@ static struct drbd_resource reports[2];
 
 static bool reported(void *context, node_id owner, struct bytes key, struct fact_view *out)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static uint8_t value[4096];
 	static struct drbd_page page = {.resource_count = 1};
 	const struct drbd_head head = {.state = INVENTORY_SEEN, .page_count = 1};

@@ -119,7 +119,7 @@ static void what_does_not_fit_becomes_unknown(void **state)
 
 static void a_full_page_drops_descriptions_before_machines(void **state)
 {
-	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH], value[FACT_VALUE_MAX];
+	static alignas(16) uint8_t memory[INVENTORY_SCRATCH], value[FACT_VALUE_MAX];
 	static struct vm_page page;
 	struct arena arena = {memory, sizeof memory, 0};
 	for (page.count = 0; page.count < 128; page.count++)

@@ -41,7 +41,7 @@ static const struct effect *step_for(struct band *b, uint32_t node, const struct
 /* What the sender hands to the relay for one message to the receiver's engine. */
 static struct envelope wrapped_secret(struct band *b)
 {
-	static _Alignas(16) uint8_t memory[ARENA_PACKET_SIZE];
+	static alignas(16) uint8_t memory[ARENA_PACKET_SIZE];
 	struct arena arena = {memory, sizeof memory, 0};
 	struct input send = {
 	    .kind = INPUT_ENGINE_SEND,
