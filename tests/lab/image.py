@@ -82,7 +82,9 @@ def copy_into(tree, root, path):
 
 
 def ldd(path):
-    done = subprocess.run(["ldd", path], capture_output=True, text=True)
+    """Prefers Debian's folder to that of an added compiler, which the machines do not search."""
+    done = subprocess.run(["ldd", path], capture_output=True, text=True,
+                          env=os.environ | {"LD_LIBRARY_PATH": "/lib/x86_64-linux-gnu"})
     return re.findall(r"(/\S+)", done.stdout) if done.returncode == 0 else []  # static: none
 
 
@@ -188,6 +190,7 @@ def ours(build, target):
                 continue
             for one in ldd(path):
                 copy_into_host(tree, one)
+                run("strip", "--strip-debug", tree + one)  # An added compiler's libstdc++ would fill the memory.
             copy_into_host(tree, path, "/usr/sbin/" + os.path.basename(path))
         copy_into_host(tree, os.path.join(build, "tests", "lab-agent"), "/bin/lab-agent")
         copy_into_host(tree, os.path.join(HERE, "init.sh"), "/init")
