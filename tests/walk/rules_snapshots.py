@@ -31,13 +31,16 @@ def chosen_snapshot(model: Model, title: str) -> State:
     return state
 
 
+def is_portable(model: Model, guest: Guest) -> bool:
+    shared = all(key in model.disks and model.storages.get(str(model.disks[key].storage)) for key in model.needs(guest))
+    return shared and not guest.devices and not any(guest.firmware.values())
+
+
 def snapshot_guest(model: Model, state: State) -> Guest:
     """It is used on the guest's present host, unless it needs its own."""
     assert state.guest
     old, present = state.guest, model.guests.get(state.owner)
-    shared = all(key in model.disks and model.storages.get(str(model.disks[key].storage)) for key in model.needs(old))
-    return replace(old, node=present.node) if present and shared and not old.devices and \
-        not any(old.firmware.values()) else old
+    return replace(old, node=present.node) if present and is_portable(model, old) else old
 
 
 @rule("vm snapshot")

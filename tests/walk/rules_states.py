@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from model import GONE, LASTING, PLAIN, Drive, Fault, Guest, Model, State
 from rules import Event, keep, may_be_needed, own_disks, rule, set_fates
-from rules_snapshots import find_state, snapshot_guest, with_copies
+from rules_snapshots import find_state, is_portable, snapshot_guest, with_copies
 
 
 def release(model: Model, state: State, fate: str) -> None:
@@ -122,6 +122,8 @@ def present_copy(model: Model, state: State, guest: Guest, key: str, recognizes:
 
 def revert_whole(model: Model, event: Event, recognizes: bool = True) -> None:
     state, guest = take_state(model, event)
+    if guest.node in model.evacuated and is_portable(model, guest):
+        guest.node = next((host for host in model.hosts if host not in model.evacuated), guest.node)
     guest.drives = {target: Drive(present_copy(model, state, guest, drive.disk, recognizes), None, drive.private)
                     for target, drive in guest.drives.items()}
     for later in map(model.states.__getitem__, model.history(guest.key)):
