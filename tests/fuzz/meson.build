@@ -1,5 +1,7 @@
-# Each target is replayed over its corpus in every build, and mutated a little. To fuzz for real:
-#   CC=clang-22 meson setup build-fuzz -Db_lundef=false -Dc_args=-fsanitize=fuzzer-no-link,address,undefined
+# Each target is replayed over its corpus in every build, and mutated a little. To run libFuzzer, install clang-22 and
+# libclang-rt-22-dev. The check of function types is off because the code that protobuf-c generates casts them.
+#   CC=clang-22 meson setup build-fuzz -Db_lundef=false \
+#       -Dc_args='-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=function -fno-sanitize-recover=all'
 #   ninja -C build-fuzz tests/fuzz/live_packet && build-fuzz/tests/fuzz/live_packet NEW_FOLDER tests/fuzz/corpus/packet
 fuzz_targets = {
   'packet': {'deps': [proto]},
