@@ -151,6 +151,7 @@ unit_tests = {
   'storage': {'sources': ['proto/test_storage.c'], 'deps': [proto]},
   'text': {'sources': ['proto/test_text.c'], 'deps': [proto]},
   'token': {'sources': ['proto/test_token.c'], 'deps': [proto]},
+  'zero_init': {'sources': ['proto/test_zero_init.c'], 'deps': []},
   'checks': {'sources': ['simulator/test_checks.c'], 'deps': [simulator]},
   'disk': {'sources': ['simulator/test_disk.c'], 'deps': [simulator]},
   'faults': {'sources': ['simulator/test_faults.c'], 'deps': [simulator]},
