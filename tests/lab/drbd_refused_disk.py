@@ -35,7 +35,16 @@ def return_the_disk(pair: DegradedPair) -> None:
 def recover(pair: DegradedPair) -> None:
     for host in "ab":
         pair.await_state(host, connection="StandAlone")
+    # The daemon compares the ends after each connection. A slow verification widens that moment.
+    minor = pair.name.removeprefix("essaim-")
+    for host in "ab":
+        pair.sh(host, f"drbdsetup disk-options {minor} --c-plan-ahead=0 --resync-rate=400")
+    pair.sh("b", f"setsid sh -c 'until drbdsetup verify {minor} --start=1M; do sleep 0.05; done' "
+                 "</dev/null >/dev/null 2>&1 &")
     pair.essaim(f"drbd recover {pair.volume} --keep b")
+    expect(f"drbd{minor}: Starting Online Verify from sector 0" in pair.sh("b", "dmesg"), "all blocks were compared")
+    for host in "ab":
+        pair.sh(host, f"drbdadm disk-options {pair.name}")
     pair.healthy()
     pair.expect_equal()
     pair.expect_block(6, "chosen")

@@ -71,7 +71,7 @@ void leave_former_peer(const struct resource *resource)
 		    "'%s' is Primary on both hosts, so it cannot be disconnected: essaim op list",
 		    resource->row.name);
 	/* The ledger knows only of the differences that `drbd verify` has found. */
-	if (state_is_settled(&state) && state.out_of_sync > 0)
+	if (state_is_current(&state) && state.out_of_sync > 0)
 		refuse("reconnecting would overwrite blocks that differ: essaim drbd verify %s "
 		       "--repair --keep NODE",
 		       resource->row.name);

@@ -80,6 +80,8 @@ void resize_alone(const struct resource *resource, uint64_t size);
 
 /* Lets DRBD compare the ends of two copies that are in sync, and mark what differs. */
 void compare_ends(const struct resource *resource);
+/* Waits for a running verification, which may cover only the end, and then runs its own. */
+struct resource_state verify_from(const struct resource *resource, uint64_t offset);
 
 /* ---- wait.c ---- */
 
@@ -102,7 +104,6 @@ struct resource_state wait_connected(const struct resource *resource);
 struct resource_state wait_settled(const struct resource *resource);
 /* Refuses unless both copies are connected and current. A verification may be running. */
 struct resource_state require_current(const struct resource *resource);
-bool state_is_verifying(const struct resource_state *state);
 /* The bytes that a running verification has compared; 0 if the kernel does not say. */
 uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state);
 

@@ -130,6 +130,9 @@ struct resource_state resource_state(const char *name);
 uint64_t device_bytes(uint32_t minor);
 /* Connected and UpToDate on both sides, with no resync or verification running. */
 bool state_is_settled(const struct resource_state *state);
+bool state_is_verifying(const struct resource_state *state);
+/* Settled or being verified. The daemon starts a short verification after each connection. */
+bool state_is_current(const struct resource_state *state);
 
 /* ---- resource.c ---- */
 

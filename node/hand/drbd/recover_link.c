@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/recover.h"
 
 #define POLL_MS 1000
@@ -179,7 +180,7 @@ struct resource_state wait_until_synchronized(const struct resource *resource, d
 	for (;; sleep_ms(POLL_MS)) {
 		struct resource_state state = resource_state(name);
 		instant now = monotonic_now();
-		if (state_is_settled(&state))
+		if (state_is_current(&state))
 			return state;
 		if (state.connected && strcmp(state.replication, "Established") != 0)
 			last_contact = now;
@@ -220,16 +221,7 @@ WORD(word_compare_replicas)
 		        name);
 		return DRBD_EXIT_DONE;
 	}
-	struct resource_state state = resource_state(name);
-	if (strncmp(state.replication, "Verify", 6) != 0)
-		run(module_version() == 8
-		        ? WORDS("drbdsetup", "verify", resource->minor, "--start=0")
-		        : WORDS("drbdadm", "verify", name));
-	while (state = resource_state(name), strncmp(state.replication, "Verify", 6) == 0) {
-		if (state.done >= 0)
-			report_progress(state.size / 10000 * (uint64_t)state.done, state.size);
-		sleep_ms(POLL_MS);
-	}
+	struct resource_state state = verify_from(resource, 0);
 	if (!state_is_settled(&state))
 		fail("the connection was lost: essaim drbd verify %s", name);
 	if (state.out_of_sync > 0)

@@ -172,7 +172,7 @@ WORD(word_restore)
 	const json_t *record = record_load(resource);
 	struct resource_state state = resource_state(resource->row.name);
 	bool succeeded;
-	if (!state_is_settled(&state))
+	if (!state_is_current(&state))
 		fail("'%s' has lost its connection again", resource->row.name);
 	if (strcmp(arguments[0], "yield") == 0) /* DRBD refuses this while the device is open. */
 		run_try(WORDS("drbdadm", "secondary", resource->row.name), &succeeded);

@@ -92,6 +92,16 @@ bool state_is_settled(const struct resource_state *state)
 	       strcmp(state->disk, "UpToDate") == 0 && strcmp(state->peer_disk, "UpToDate") == 0;
 }
 
+bool state_is_verifying(const struct resource_state *state)
+{
+	return strncmp(state->replication, "Verify", 6) == 0;
+}
+
+bool state_is_current(const struct resource_state *state)
+{
+	return state_is_settled(state) || state_is_verifying(state);
+}
+
 uint64_t device_bytes(uint32_t minor)
 {
 	char path[64];

@@ -139,8 +139,7 @@ static struct resource_state await_verification(const struct resource *resource)
 	return state;
 }
 
-/* A verification that is running may cover only the end, so it does not count. */
-static struct resource_state verify_from(const struct resource *resource, uint64_t offset)
+struct resource_state verify_from(const struct resource *resource, uint64_t offset)
 {
 	for (bool started = false; !started;) {
 		resource_lock(resource);
@@ -187,7 +186,7 @@ static int verify_source(const struct resource *resource, char **arguments)
 {
 	const char *name = resource->row.name;
 	struct resource_state state = resource_state(name);
-	if (!state_is_settled(&state) && !state_is_verifying(&state))
+	if (!state_is_current(&state))
 		return DRBD_EXIT_DONE;
 	state = verify_from(resource, 0);
 	if (strcmp(state.disk, "UpToDate") != 0)

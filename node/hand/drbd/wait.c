@@ -160,7 +160,7 @@ struct resource_state wait_settled(const struct resource *resource)
 	uint64_t total = 0, left = 0;
 	instant moved = monotonic_now();
 	struct resource_state state = wait_connected(resource);
-	while (!state_is_settled(&state) && !state_is_verifying(&state)) {
+	while (!state_is_current(&state)) {
 		if (strcmp(state.disk, "Diskless") == 0 || strcmp(state.peer_disk, "Diskless") == 0)
 			fail("%s disk of '%s' has failed: essaim drbd show %s",
 			     strcmp(state.disk, "Diskless") == 0 ? "this host's"
@@ -180,18 +180,13 @@ struct resource_state wait_settled(const struct resource *resource)
 	return state;
 }
 
-bool state_is_verifying(const struct resource_state *state)
-{
-	return strncmp(state->replication, "Verify", 6) == 0;
-}
-
 struct resource_state require_current(const struct resource *resource)
 {
 	const char *name = resource->row.name;
 	struct resource_state state = resource_state(name);
 	if (!state.connected)
 		refuse("the copies are not connected: essaim drbd show %s", name);
-	if (!state_is_settled(&state) && !state_is_verifying(&state))
+	if (!state_is_current(&state))
 		refuse("the copies are %s and %s: essaim drbd show %s", state.disk, state.peer_disk,
 		       name);
 	return state;
