@@ -24,7 +24,7 @@
 #define ASK_AGAIN 5 /* s: an operation may reset options after its last event, which causes none */
 #define RESTART_MAX 60
 #define KERNEL_AGAIN 60   /* s, if its log cannot be read */
-#define LOSS_DELAY_US 100000 /* for the other events of the same change */
+#define URGENT_DELAY_US 100000 /* for the other events of the same change */
 #define HOLDERS_EVERY 5   /* s */
 #define PROGRESS_EVERY 5  /* s, while the amount out of sync can change: no event reports that */
 
@@ -341,6 +341,13 @@ static void on_soon(evutil_socket_t none, short what, void *context)
 		tell_seen(w);
 }
 
+/* A fail-over waits for the first event. The command after `volume create` needs the second. */
+static bool is_urgent(const char *line)
+{
+	return strstr(line, " connection:NetworkFailure") != NULL ||
+	       strstr(line, "disk:UpToDate") != NULL;
+}
+
 static void on_line(void *context, const char *line)
 {
 	struct drbd_watch *w = context;
@@ -356,8 +363,8 @@ static void on_line(void *context, const char *line)
 			w->ask_in = 0;
 			w->state_changed = true;
 		}
-		if (strstr(line, " connection:NetworkFailure") != NULL && !evtimer_pending(w->soon, NULL))
-			evtimer_add(w->soon, &((struct timeval){0, LOSS_DELAY_US}));
+		if (is_urgent(line) && !evtimer_pending(w->soon, NULL))
+			evtimer_add(w->soon, &((struct timeval){0, URGENT_DELAY_US}));
 		return;
 	case DRBD_LINE_COMPLETE:
 		w->whole = true;
