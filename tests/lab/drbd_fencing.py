@@ -3,6 +3,7 @@
 These machines have no libvirt, so the scenarios call essaim-drbd as the steps of `vm start` do.
 """
 import re
+import time
 
 from case import case
 from mirror_site import NETWORK, MirrorSite
@@ -191,6 +192,8 @@ def boot_alone(pair, host):
         pair.site[name].power_off()
     pair.power_on(host)
     pair.await_master(host)
+    pair.await_state(host, role="Secondary")
+    time.sleep(3)  # A new daemon demotes an unused Primary when it first sees the resource.
 
 
 def secondary_boots_first(pair):

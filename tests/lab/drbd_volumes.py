@@ -218,6 +218,8 @@ def replace_host(lab, resource):
     lab.sh("a", f"dd if=/dev/urandom of={DEVICE} bs={GIB} count=1 oflag=direct")
     good = stored(lab, "a", resource)
     wait_for(lambda: all(lab.site.status(name)["members"]["reachable"] == 2 for name in "ac"), "b is missed")
+    second = lab.resource("mirror/second")  # It is idle, so DRBD notices only at its next ping.
+    wait_for(lambda: lab.state("a", second).get("connection") != "Connected", "DRBD misses b", step=1)
     wait_for(lambda: "unreachable" in json.dumps(lab.essaim("volume create mirror/x 1M --dry-run", check=False)),
              "no volume is created without the peer")
     lab.essaim(documented("drbd replace mirror --node b --with c"))
