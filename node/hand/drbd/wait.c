@@ -128,6 +128,8 @@ uint64_t verified_bytes(const struct resource *resource, const struct resource_s
 {
 	struct glance glance;
 	glance_at(resource, &glance);
+	if (glance.connection[0] == '\0' && state->done >= 0) /* DRBD 9 */
+		return state->size / 10000 * (uint64_t)state->done;
 	return state->size / 100 * glance.verified_percent;
 }
 
