@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "actions/drbd/split_state.h"
+#include "actions/engine/current_plan.h"
 
 struct inquiry {
 	const struct engine_view *view;
@@ -16,9 +17,11 @@ struct inquiry {
 	struct drbd_access access;
 };
 
-/* Both are true, so that a rule can end with them. */
+/* All are true, so that a rule can end with them. */
 #define OBJECT(q, ...) (say((q)->access.reason, sizeof(q)->access.reason, __VA_ARGS__), true)
 #define ADVISE(q, ...) (say((q)->access.command, sizeof(q)->access.command, __VA_ARGS__), true)
+/* An operation that waits for a synchronization can end before the hosts report its result. */
+#define OBJECT_FOR_NOW(q, ...) (current_plan_doubts_report((q)->view), OBJECT(q, __VA_ARGS__))
 
 static bool object_to_split(struct inquiry *q)
 {
@@ -70,7 +73,7 @@ static bool object_to_copy(struct inquiry *q)
 		              "'essaim help drbd use-copy' if the other copy is lost",
 		              title, node);
 	return needs_own_disk && q->local.up && q->local.disk < DRBD_DISK_CONSISTENT &&
-	       OBJECT(q, "the copy of its %s on '%s' is not synchronized yet", title, node);
+	       OBJECT_FOR_NOW(q, "the copy of its %s on '%s' is not synchronized yet", title, node);
 }
 
 /* A Secondary calls itself UpToDate for a while after it has been left behind. */
@@ -99,7 +102,8 @@ static bool object_to_arrival(struct inquiry *q)
 	if (object_to_hanging_disk(q))
 		return true;
 	if ((q->use->live && !drbd_may_share(&q->local)) || lags_behind_host(q))
-		return OBJECT(q, "the copies of its %s are not connected and in sync", q->title);
+		return OBJECT_FOR_NOW(q, "the copies of its %s are not connected and in sync",
+		                      q->title);
 	return q->row->kind == DRBD_CLASSIC && q->use->arrives && !q->local.primary &&
 	       OBJECT(q, "its %s is not Primary on '%s'", q->title, q->node.name);
 }

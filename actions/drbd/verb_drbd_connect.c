@@ -7,6 +7,7 @@
 
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
+#include "actions/engine/current_plan.h"
 
 int drbd_require_own_data(const struct engine_view *view, const struct drbd_row *row,
                           struct step_why *why)
@@ -18,11 +19,13 @@ int drbd_require_own_data(const struct engine_view *view, const struct drbd_row 
 		if (!drbd_member(view, row, side, &host))
 			continue;
 		struct drbd_local there = drbd_local_of(drbd_reported(view, host.id, row->name));
-		if (there.primary && there.disk != DRBD_DISK_UP_TO_DATE)
-			return DRBD_REFUSE(why, -EBUSY,
-			                   "'%s' uses '%s' through the connection, because its own "
-			                   "copy is not current: essaim drbd show %s",
-			                   host.name, title, title);
+		if (!there.primary || there.disk == DRBD_DISK_UP_TO_DATE)
+			continue;
+		current_plan_doubts_report(view);
+		return DRBD_REFUSE(why, -EBUSY,
+		                   "'%s' uses '%s' through the connection, because its own "
+		                   "copy is not current: essaim drbd show %s",
+		                   host.name, title, title);
 	}
 	return 0;
 }

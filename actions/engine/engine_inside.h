@@ -196,6 +196,7 @@ struct engine {
 	uint64_t epoch;       /* of this node's mastership, or the highest its ledger knows */
 	uint64_t epoch_heard; /* highest of all */
 	uint64_t runs, questions;
+	instant reports_due; /* By then, the hosts have reported the result of the last operation. */
 	uint64_t names_changed; /* counts the changes of jobs, guests and volumes */
 	uint32_t check_count;
 	struct check *checks;

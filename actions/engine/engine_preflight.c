@@ -9,6 +9,7 @@
  *   3. A request that was refused after waiting gets the same answer if it is sent again.
  *   4. Nobody can foresee an expiry, so its locks refuse a request only after half of the request's
  *      time. The request is planned again when they are free.
+ *   5. Only a client's request waits for the reports of the previous operation, so HA never does.
  */
 #include <errno.h>
 #include <string.h>
@@ -167,6 +168,15 @@ static void keep_waiting(struct engine *e, struct check *c, const struct preflig
 	due_at(e, c->due);
 }
 
+/* Only clients set a patience. Operations that end meanwhile prolong the wait only up to a limit.
+ */
+static bool awaits_reports(const struct engine *e, const struct check *c,
+                           const struct engine_request *request)
+{
+	return request->patience > 0 && e->now.boot < e->reports_due &&
+	       (!c->waits || e->now.boot < c->began + PREFLIGHT_REPORT_LAG);
+}
+
 enum engine_result check_operation(struct engine *e, const struct engine_request *request,
                                    struct step_why *why)
 {
@@ -184,6 +194,7 @@ enum engine_result check_operation(struct engine *e, const struct engine_request
 		preflight_forget(&m->preflight);
 	else
 		m->preflight.hurries = half_over;
+	m->preflight.awaits_reports = may_wait && !half_over && awaits_reports(e, c, request);
 	e->checked = &m->preflight;
 	enum engine_result result = judge(e, c, &call, why);
 	if (c->behind_expiry && may_wait && !half_over)

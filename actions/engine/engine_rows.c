@@ -112,6 +112,7 @@ static void operation_gone(struct engine *e, struct bytes name)
 			continue;
 		struct request_id id = slot->row.id;
 		slot_drop(e, slot);
+		e->reports_due = e->now.boot + PREFLIGHT_REPORT_LAG;
 		executor_ended(e, &id);
 		return;
 	}

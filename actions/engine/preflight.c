@@ -12,7 +12,7 @@
 void preflight_forget(struct preflight *p)
 {
 	p->count = p->unanswered = p->used = 0;
-	p->retries = p->hurries = false;
+	p->retries = p->hurries = p->awaits_reports = false;
 	p->send = NULL;
 }
 
@@ -202,11 +202,17 @@ static int check_and_plan(struct preflight *p, const struct preflight_call *call
 }
 
 static const struct engine_view *planning_view;
-static uint64_t plans_begun;
+static uint64_t plans_begun, doubting_plan;
 
 uint64_t current_plan(const struct engine_view *view)
 {
 	return view == planning_view ? plans_begun : 0;
+}
+
+void current_plan_doubts_report(const struct engine_view *view)
+{
+	if (view == planning_view)
+		doubting_plan = plans_begun;
 }
 
 int preflight_plan(struct preflight *p, const struct preflight_call *call, struct step_why *why)
@@ -215,7 +221,11 @@ int preflight_plan(struct preflight *p, const struct preflight_call *call, struc
 	plans_begun++;
 	int status = check_and_plan(p, call, why);
 	planning_view = NULL;
-	return status;
+	if (status == -EINPROGRESS || !p->awaits_reports || doubting_plan != plans_begun)
+		return status;
+	p->waits_for = (struct step_why){""}; /* This wait is never the reason for a refusal. */
+	p->waits = p->retries = true;
+	return -EINPROGRESS;
 }
 
 void preflight_send(struct preflight *p, const struct preflight_call *call, preflight_sender *send,

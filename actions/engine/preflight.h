@@ -16,6 +16,7 @@
 #define PREFLIGHT_QUESTIONS_MAX 2048
 #define PREFLIGHT_ANSWERS_SIZE 49152
 #define PREFLIGHT_RETRY (100 * MILLISECOND)
+#define PREFLIGHT_REPORT_LAG (3 * SECOND) /* A host reports a change of DRBD within a second. */
 
 /* ---- for plans ---- */
 
@@ -51,7 +52,8 @@ int preflight_retry(const struct plan_context *context, const char *reason);
 typedef uint64_t preflight_sender(void *context, const struct host_question *question);
 
 struct preflight {
-	bool hurries; /* Set it when half of the time is over. */
+	bool hurries;        /* Set it when half of the time is over. */
+	bool awaits_reports; /* Set it while current_plan_doubts_report may delay a plan. */
 
 	/* The results of the last preflight_plan. */
 	bool unasked;    /* It has questions for preflight_send. */

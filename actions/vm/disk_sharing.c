@@ -5,6 +5,7 @@
 
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_steps.h"
+#include "actions/engine/current_plan.h"
 #include "actions/storage/lvm.h"
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
@@ -94,8 +95,11 @@ static bool replica_shares(const struct engine_view *view, const struct disk_lis
 		return strcmp(disk->from.storage, disk->to.storage) == 0 && !local.diskless &&
 		       !local.receives_resync;
 	if (!drbd_member(view, &resource, 1 - drbd_side_of(view, &resource, list->source), &peer) ||
-	    peer.state == UNREACHABLE || (local.up && !local.in_sync))
+	    peer.state == UNREACHABLE || (local.up && !local.in_sync)) {
+		if (local.connected)
+			current_plan_doubts_report(view);
 		return OBJECT("its DRBD copies are not connected and in sync");
+	}
 	if (list->peer != 0 && list->peer != peer.id)
 		return OBJECT("it is on another pair of hosts than the guest's other disks");
 	return disk_backing_of(view, &disk->from, peer.id, &other) &&

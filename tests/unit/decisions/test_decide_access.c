@@ -1,8 +1,11 @@
 /* Which copy of a DRBD resource a verb may read or write, also while the guest's host is dead. */
 
+#include <errno.h>
+
 #include "actions/backup/verb_backup.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/drbd/verb_drbd.h"
+#include "actions/engine/preflight.h"
 #include "actions/import/verb_vm_import.h"
 #include "actions/verbs.h"
 #include "actions/vm/replicas/vm_survivor.h"
@@ -91,6 +94,44 @@ static void only_current_data_is_read(void **state)
 		assert_only_in("unreported", permission(DRBD_TO_BACK_UP) == DRBD_DOUBTFUL);
 		assert_only_in("missing", says("not built yet"));
 		assert_only_in("split-outdated", says("drbd recover"));
+	}
+}
+
+static int plan_use(const struct plan_context *context, struct operation_plan *out,
+                    struct step_why *reason)
+{
+	const struct drbd_use use = {DRBD_TO_COPY, .node = A, .live = is("peer-syncing")};
+	struct drbd_access access = drbd_access_of(context->view, &resource, &use);
+	int status = drbd_require_access(&access, reason);
+	if (is("disconnects"))
+		return drbd_require_own_data(context->view, &resource, reason);
+	return is("has-alternative") ? 0 : status;
+}
+
+static void only_the_report_of_a_synchronization_may_be_too_old(void **state)
+{
+	static const struct verb use = {.noun = "disk", .verb = "use", .plan = plan_use};
+	static const struct verb *const list[] = {&use};
+	static const struct engine_request request = {.noun = "disk", .verb = "use"};
+	static struct preflight preflight = {.awaits_reports = true};
+	FOR_VARIANTS("syncing has-alternative peer-syncing disconnects outdated split fine")
+	{
+		begin(DRBD_PER_DISK, A);
+		resource.copies[0].outdated = is("outdated");
+		if (is("syncing has-alternative"))
+			report_resource(A, side_of("Secondary", "Inconsistent", "Inconsistent"));
+		if (is("disconnects"))
+			report_resource(A, side_of("Primary", "Inconsistent", "UpToDate"));
+		if (is("peer-syncing"))
+			report_resource(A, side_of("Primary", "UpToDate", "Inconsistent"));
+		if (is("split"))
+			report_pair("split");
+		const struct preflight_call call = {&(struct verb_table){list, 1}, view, &request,
+		                                    w.now.wall, &plan};
+		int status = preflight_plan(&preflight, &call, &why);
+		assert_only_in("syncing has-alternative peer-syncing disconnects",
+		               status == -EINPROGRESS && preflight.retries);
+		assert_only_in("outdated split", status == -EBUSY);
 	}
 }
 
@@ -243,6 +284,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_split_resource_can_only_be_backed_up),
 	    cmocka_unit_test(only_current_data_is_read),
+	    cmocka_unit_test(only_the_report_of_a_synchronization_may_be_too_old),
 	    cmocka_unit_test(the_kernel_has_the_last_word_on_a_read),
 	    cmocka_unit_test(a_doubt_at_either_end_of_a_backup_prevents_the_expiry),
 	    cmocka_unit_test(only_a_source_that_an_older_release_promoted_is_demoted),

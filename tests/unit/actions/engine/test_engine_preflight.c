@@ -120,6 +120,54 @@ static void a_request_waits_for_the_locks_of_an_expiry(void **state)
 	}
 }
 
+static void use_after_an_operation(duration pause, duration patience)
+{
+	alone_begin(&a);
+	struct engine_request first = alone_make(&a, "x", false), request = erase("x");
+	alone_ask(&a, &first);
+	finish_make();
+	alone_pass(&a, pause);
+	a.answer_count = 0;
+	say(request.verb, sizeof request.verb, "use");
+	request.patience = patience;
+	alone_report_is_old = true;
+	alone_ask(&a, &request);
+}
+
+static void a_command_waits_briefly_for_the_report_of_the_previous_operation(void **state)
+{
+	FOR_VARIANTS("arrives stays later impatient no-client")
+	{
+		duration patience = is("impatient") ? SECOND : 60 * SECOND;
+		use_after_an_operation(is("later") ? 5 * SECOND : 0,
+		                       is("no-client") ? 0 : patience);
+		assert_only_in("later no-client", a.answer_count > 0);
+		alone_pass(&a, 2 * SECOND);
+		assert_only_in("arrives stays", a.answer_count == 0);
+		alone_report_is_old = !is("arrives");
+		alone_pass(&a, 2 * SECOND);
+		answer(1, false, "");
+		assert_only_in("arrives", a.run != 0);
+		if (!is("arrives")) {
+			assert_int_equal(last_result(), ENGINE_REFUSED);
+			assert_int_equal(a.answers[0].category, CAUSE_CONFLICT);
+			assert_string_equal(a.answers[0].text, "it is not ready");
+		}
+		alone_end(&a);
+	}
+}
+
+static void an_old_report_does_not_hide_a_silent_host(void **state)
+{
+	use_after_an_operation(0, 10 * SECOND);
+	alone_report_is_old = false;
+	for (int seconds = 0; seconds < 10; seconds++)
+		alone_pass(&a, SECOND);
+	assert_int_equal(last_result(), ENGINE_REFUSED);
+	assert_int_equal(a.answers[0].cause, CAUSE_TIMED_OUT);
+	alone_end(&a);
+}
+
 static void a_repeated_request_is_checked_once_and_stays_refused(void **state)
 {
 	alone_begin(&a);
@@ -200,6 +248,8 @@ int main(void)
 	    cmocka_unit_test(every_way_in_needs_the_consent_of_the_host),
 	    cmocka_unit_test(an_operation_that_takes_the_lock_is_not_delayed_and_voids_the_answer),
 	    cmocka_unit_test(a_request_waits_for_the_locks_of_an_expiry),
+	    cmocka_unit_test(a_command_waits_briefly_for_the_report_of_the_previous_operation),
+	    cmocka_unit_test(an_old_report_does_not_hide_a_silent_host),
 	    cmocka_unit_test(a_repeated_request_is_checked_once_and_stays_refused),
 	    cmocka_unit_test(the_request_of_a_client_that_has_gone_is_dropped),
 	    cmocka_unit_test(a_deletion_that_has_waited_in_the_queue_asks_again),
