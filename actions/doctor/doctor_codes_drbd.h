@@ -95,7 +95,7 @@
 	CODE(126, DRBD_STUCK, STORAGE, ERROR, "DRBD on {about} has not responded to commands for {1ms}", \
 	     "No resource can be changed there. Either a disk hangs, or the kernel module is deadlocked. If the disks respond, shut down the guests that still work and reset that host.", \
 	     "cat /proc/drbd; ps -eo pid,stat,wchan:20,args | grep -w D; dmesg | tail   # on {about}") \
-	CODE(167, DRBD_DISK_HANGS, STORAGE, ERROR, "the disk beneath {detail} does not respond on {about}", \
+	CODE(167, DRBD_DISK_HANGS, STORAGE, ERROR, "requests to the disk beneath {detail} do not complete on {about}", \
 	     "A guest on that host hangs with it. Repair the disk; a suspended ZFS pool then needs 'zpool clear'. If this finding stays although the disk works, DRBD has lost a request: move the other guests away, and reset that host. If the other copy is UpToDate and not marked as outdated, you can switch the host off instead.", \
 	     "essaim drbd show {first}; dmesg | tail   # on {about}")
 /* clang-format on */

@@ -376,7 +376,7 @@ static const struct {
 	[DRBD_UNKNOWN] = {"unknown", "the state of one side or of one volume is not known"},
 	[DRBD_SUSPENDED] = {"suspended", "I/O is frozen, or fails because quorum is lost"},
 	[DRBD_STALLED] = {"stalled", "replication times out or makes no progress: check the MTU"},
-	[DRBD_HANGS] = {"hangs", "the disk beneath a copy does not respond"},
+	[DRBD_HANGS] = {"hangs", "requests to a copy's disk do not complete"},
 };
 
 const char *drbd_verdict_name(enum drbd_verdict verdict)

@@ -18,7 +18,7 @@ def found(site: SoakSite, code: str, says: str) -> None:
 
 
 def is_reported(site: SoakSite, host: str) -> None:
-    found(site, "DRBD_DISK_HANGS", f"mirror/web (machine web) does not respond on {host}")
+    found(site, "DRBD_DISK_HANGS", f"mirror/web (machine web) do not complete on {host}")
     expect(site.volume()["verdict"] == "hangs", str(site.volume()))
     expect(site.guest()["ha_status"] == "no_copy", str(site.guest()))
 

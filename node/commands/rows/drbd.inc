@@ -7,8 +7,8 @@
 			"connecting, diverged (reconnecting will reveal a split brain), disconnected\n"
 			"(StandAlone), authentication, options, unrelated, split-brain, stale (a copy\n"
 			"is marked up to date but is not), degraded, empty, down, suspended (I/O is\n"
-			"frozen or has no quorum), stalled (replication makes no progress), hangs (the\n"
-			"disk beneath a copy does not respond) and unknown.\n"
+			"frozen or has no quorum), stalled (replication makes no progress), hangs\n"
+			"(requests to a copy's disk do not complete) and unknown.\n"
 			"A resource with several volumes gets the verdict of the worst one.",
 		.examples = {{"essaim drbd", "the same: list is the default"}},
 		.show = CLIENT(show_drbds),
