@@ -81,7 +81,7 @@ static const struct key keys[] = {
 	 "debug, info, notice, warning or error"},
 	/* Memory is reserved by it at start but touched only as members come. */
 	{"limits", "members_max", TYPE_COUNT, AT(members_max), 1, MEMBERS_MAX, NULL, "1000",
-	 "maximum number of members, including removed ones"},
+	 "maximum number of present members"},
 	/* Less than 1M would not hold the largest values; 1G is far beyond a small ledger. */
 	{"limits", "ledger_size", TYPE_SIZE, AT(ledger_size), 1u << 20, 1u << 30, NULL, "16M",
 	 "capacity of the ledger, in bytes or with K, M, G"},
