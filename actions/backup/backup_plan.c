@@ -11,6 +11,7 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/preflight.h"
 #include "actions/engine/workflow.h"
+#include "actions/storage/ceph.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/open_backups.h"
 #include "actions/vm/attachments/attachment_change.h"
@@ -20,6 +21,7 @@
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/history/snapshot.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_steps.h"
@@ -251,6 +253,11 @@ static int choose_method_by(const struct plan_context *context, bool by_report,
 		r = drbd_require_sources(context->view, &list, DRBD_TO_BACK_UP, why);
 	if (r == 0 && run.method == READ_STOPPED)
 		r = check_writers(context, why);
+	for (uint32_t i = 0; r == 0 && run.method == READ_STOPPED && i < list.count; i++) {
+		if (source_is_ceph(list.disks[i].from.path))
+			r = volume_require_own_in_dry_run(context, list.source, &list.disks[i].from,
+			                                  why);
+	}
 	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
 }
 

@@ -9,8 +9,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "actions/storage/ceph.h"
 #include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "node/hand/volume/pool.h"
 #include "proto/text/base64.h"
 #include "proto/text/text.h"
 
@@ -74,6 +76,8 @@ struct source *save_add_disk(struct saver *s, const char *target, const char *pa
 	say(source->path, sizeof source->path, "%s", path);
 	source->target = backup_text(disk, "target");
 	source->format = "raw";
+	if (source_is_ceph(path))
+		source->ceph_tag = planned != NULL ? planned->from.tag : "";
 	return source;
 }
 
@@ -88,6 +92,9 @@ void save_open_idle(struct source *source)
 		fail("%s is neither raw nor qcow2, so it can only be backed up while the "
 		     "machine runs",
 		     source->target);
+	/* As at a start: another user of the pool may have taken the name. */
+	if (source->ceph_tag != NULL && pool_require(source->path, source->ceph_tag).tag[0] == '\0')
+		fail(POOL_NO_TAG, source->path);
 	image_open_source(source->path, strcmp(source->format, "qcow2") == 0, &source->image);
 	source->stamp = image_stamp(&source->image);
 	source->idle = true;

@@ -21,6 +21,7 @@ enum consistency {
 struct source {
 	char path[VM_NEED_TEXT_MAX + 1];
 	const char *target;
+	const char *ceph_tag;                /* "" if none is recorded; NULL if it is not on Ceph */
 	char live_target[VM_TARGET_MAX + 1]; /* differs while a new bus awaits the next start */
 	char live_index[12];                 /* libvirt's number of the image */
 	const char *format;                  /* "raw", "qcow2", or NULL for another one */
