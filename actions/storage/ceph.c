@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
@@ -101,6 +102,32 @@ bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE])
 	say(out, CEPH_MONITORS_SIZE, "%s", all);
 	return text[strspn(text, SEPARATORS)] == '\0' && count > 0 && count <= CEPH_MONITORS_MAX &&
 	       strlen(all) < CEPH_MONITORS_SIZE;
+}
+
+/* A monitor listens on both of Ceph's usual ports. */
+static bool next_valid_monitor(const char **list, struct ceph_monitor *out)
+{
+	while (!ceph_monitor_next(list, out)) {
+		*list += strspn(*list, SEPARATORS);
+		*list += strcspn(*list, SEPARATORS);
+		if (**list == '\0')
+			return false;
+	}
+	if (out->port == 3300 || out->port == 6789)
+		out->port = 0;
+	return true;
+}
+
+bool ceph_monitors_overlap(const char *first, const char *second)
+{
+	struct ceph_monitor a, b;
+	while (next_valid_monitor(&first, &a)) {
+		for (const char *rest = second; next_valid_monitor(&rest, &b);) {
+			if (a.port == b.port && strcasecmp(a.host, b.host) == 0)
+				return true;
+		}
+	}
+	return false;
 }
 
 /* ---- errors ---- */

@@ -37,6 +37,8 @@ bool ceph_disk_is_ours(const char *name, const char *secret_usage);
 bool ceph_monitor_next(const char **list, struct ceph_monitor *out);
 /* Accepts commas, semicolons and blanks between monitors, and writes commas. */
 bool ceph_monitors_parse(const char *text, char out[CEPH_MONITORS_SIZE]);
+/* Whether both lists name one monitor. Malformed entries are skipped, and no name is resolved. */
+bool ceph_monitors_overlap(const char *first, const char *second);
 
 #define CEPH_ERRORS_SIZE 4096
 

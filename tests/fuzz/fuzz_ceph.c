@@ -38,7 +38,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	if (ceph_image_parse(text, &image) && image.name[0] != '\0')
 		check_source(text, &access);
+	ceph_monitors_overlap("10.0.0.1", text);
 	if (ceph_monitors_parse(text, access.monitors)) {
+		assert(ceph_monitors_overlap(access.monitors, text));
 		assert(ceph_monitors_parse(access.monitors, again));
 		assert(strcmp(again, access.monitors) == 0);
 		check_source("rbd:vms/web", &access);

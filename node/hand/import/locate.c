@@ -24,6 +24,26 @@ static bool is_file(const char *path)
 
 /* ---- Proxmox's storages ---- */
 
+/* A storage without `monhost` is on Proxmox's own Ceph, whose ceph.conf lies beside storage.cfg. */
+static void note_own_ceph(json_t *storages, const char *storage_cfg)
+{
+	char path[PATH_MAX], line[1024];
+	say(path, sizeof path, "%.*sceph.conf", (int)(base_name(storage_cfg) - storage_cfg),
+	    storage_cfg);
+	struct stat file;
+	FILE *in = stat(path, &file) == 0 && S_ISREG(file.st_mode) ? fopen(path, "re") : NULL;
+	if (in == NULL)
+		return;
+	for (int start; fgets(line, sizeof line, in) != NULL;) {
+		start = 0;
+		line[strcspn(line, "#\r\n")] = '\0';
+		sscanf(line, " mon%*[ _]host = %n", &start);
+		if (start > 0)
+			put_text(storages, "monhost", line + start);
+	}
+	fclose(in);
+}
+
 /* A guest's file is /etc/pve/qemu-server/N.conf, or the same below /etc/pve/nodes/NAME. */
 static json_t *read_storage_cfg(const struct locator *l)
 {
@@ -42,6 +62,7 @@ static json_t *read_storage_cfg(const struct locator *l)
 	source_read(request, &storages);
 	if (json_member(storages.guest, "storages") == NULL)
 		fail("'%s' is not a storage.cfg of Proxmox", path);
+	note_own_ceph(storages.guest, path);
 	json_decref(request);
 	json_decref(storages.members);
 	return storages.guest;
@@ -80,14 +101,37 @@ static void enter_subvolume(char path[PATH_MAX])
 	say(path + size, PATH_MAX - size, "/disk.raw");
 }
 
-/* Without a storage for that pool, the image must be mapped. So must a container's. */
-static bool find_on_ceph(const struct locator *l, const json_t *place, const char *name,
-                         char out[PATH_MAX])
+/*
+ * Without a storage for that pool, the image must be mapped. So must a container's. Pools and
+ * images of different Ceph clusters often have the same names, so the monitors must match too.
+ */
+static bool find_on_ceph(const struct locator *l, const json_t *drive, const json_t *place,
+                         const char *name, char out[PATH_MAX])
 {
-	say(out, PATH_MAX, CEPH_PREFIX "%s/%s",
-	    json_member(place, "pool") != NULL ? json_text(place, "pool") : "rbd", name);
-	return !is_container(l->guest) && json_member(place, "namespace") == NULL &&
-	       ceph_access_of(out) != NULL;
+	char mapped[PATH_MAX];
+	const char *pool = json_member(place, "pool") != NULL ? json_text(place, "pool") : "rbd";
+	const char *monitors =
+	    json_text(json_member(place, "monhost") != NULL ? place : l->storages, "monhost");
+	say(out, PATH_MAX, CEPH_PREFIX "%s/%s", pool, name);
+	say(mapped, sizeof mapped, "/dev/rbd/%s/%s", pool, name);
+	const struct ceph_access *access = ceph_access_of(out);
+	if (is_container(l->guest) || json_member(place, "namespace") != NULL || access == NULL)
+		return false;
+	if (ceph_monitors_overlap(access->monitors, monitors))
+		return true;
+	if (!is_file(mapped))
+		fail("%s may be on another Ceph cluster than the declared pool '%s', because %s. "
+		     "If it "
+		     "is the same, give the storage '%s' the line 'monhost %s' in a copy of "
+		     "storage.cfg, and name that with --storage-cfg. Otherwise map the image with "
+		     "rbd, "
+		     "or import a backup",
+		     json_text(drive, "device"), pool,
+		     monitors[0] != '\0'
+		         ? "they have no monitor in common"
+		         : "neither storage.cfg nor a ceph.conf beside it names its monitors",
+		     json_text(drive, "storage"), access->monitors);
+	return false;
 }
 
 bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, bool cd,
@@ -106,7 +150,7 @@ bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, 
 		    json_text(place, "mountpoint")[0] == '/' ? json_text(place, "mountpoint")
 		                                             : folder,
 		    name);
-	} else if (same_word(type, "rbd") && !cd && find_on_ceph(l, place, name, out)) {
+	} else if (same_word(type, "rbd") && !cd && find_on_ceph(l, drive, place, name, out)) {
 		return true;
 	} else if (same_word(type, "zfspool") || same_word(type, "rbd")) {
 		say(out, PATH_MAX, "/dev/%s/%s/%s", same_word(type, "rbd") ? "rbd" : "zvol",
@@ -270,6 +314,9 @@ static bool locate_disk(const struct locator *l, json_t *disk)
 	uint64_t size = (uint64_t)json_number(disk, "size_bytes");
 	if (size == 0 || size > IMPORT_DISK_MAX)
 		fail("%s is empty, has no size, or is larger than the limit of 64 TiB", device);
+	if (source_is_ceph(json_text(disk, "path")) && size % 512 != 0)
+		fail("%s does not consist of whole sectors: rbd resize --size %lluM %s", device,
+		     (unsigned long long)(size >> 20) + 1, CEPH_SPEC(json_text(disk, "path")));
 	return true;
 }
 

@@ -358,7 +358,7 @@ void read_storages(struct reader *r, char *text)
 			            : NULL;
 		} else if (same_word(line, "path") || same_word(line, "vgname") ||
 		           same_word(line, "pool") || same_word(line, "namespace") ||
-		           same_word(line, "mountpoint")) {
+		           same_word(line, "mountpoint") || same_word(line, "monhost")) {
 			put_text(place, line, value);
 		}
 	}
