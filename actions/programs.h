@@ -68,6 +68,7 @@ enum program {
 	PROGRAM_SNAPSHOT,       /* helper: pauses a guest and takes its snapshot (node/hand/snapshot/snapshot.h) */
 	PROGRAM_RESUME,         /* its word `resume`, which the hand runs by itself */
 	PROGRAM_POOL,           /* helper: volumes of ZFS and Ceph (node/hand/volume/pool.h) */
+	PROGRAM_SNAPSHOT_LVM,   /* PROGRAM_SNAPSHOT for a guest on LVM or DRBD */
 	PROGRAM_COUNT
 };
 
@@ -215,6 +216,7 @@ struct program_row {
 	bool guest_words;    /* its commands are in guest_words.inc, and not in `words` */
 	bool helper;         /* paths[0] is a file beside the hand itself */
 	bool lvm_lock;       /* one such child at a time */
+	bool urgent;         /* it keeps the hand's priority although it has a channel */
 	bool finish;         /* cut off, it would leave harm: let it end by itself when the daemon dies */
 	bool stream;         /* no deadline, output without end: handed over as it comes */
 	bool input;          /* does it get what the daemon gives for stdin? */

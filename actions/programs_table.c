@@ -162,7 +162,11 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "snapshot drop sweep", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
 	[PROGRAM_SNAPSHOT] = {
-		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "", .lvm_lock = true, .finish = true,
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "", .urgent = true, .finish = true,
+		.words = "take follow", .deadline = 5 * MINUTE, .output_max = MEGABYTES(16),
+	},
+	[PROGRAM_SNAPSHOT_LVM] = {
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "", .urgent = true, .lvm_lock = true, .finish = true,
 		.words = "take follow", .deadline = 5 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_RESUME] = {

@@ -498,7 +498,9 @@ static bool starts_machine(const struct hand *h)
 static bool takes_snapshot(const struct hand *h)
 {
 	for (int i = 0; i < HAND_JOBS_MAX; i++) {
-		if (h->jobs[i].state != JOB_FREE && h->jobs[i].run.program == PROGRAM_SNAPSHOT)
+		uint32_t program = h->jobs[i].run.program;
+		if (h->jobs[i].state != JOB_FREE &&
+		    (program == PROGRAM_SNAPSHOT || program == PROGRAM_SNAPSHOT_LVM))
 			return true;
 	}
 	return false;

@@ -99,7 +99,7 @@ static void take_descriptors(const struct spawn_order *order, const int theirs[2
 	if (order->row->channel) {
 		dup2(order->line, CHANNEL_DAEMON_FD);
 		fcntl(CHANNEL_DAEMON_FD, F_SETFD, 0);
-		if (!order->row->lvm_lock)
+		if (!order->row->urgent)
 			setpriority(PRIO_PROCESS, 0, 0); /* at the hand's priority a transfer would starve the daemon */
 	}
 	close_range(order->row->channel ? CHANNEL_DAEMON_FD + 1 : STDERR_FILENO + 1, ~0u, 0);

@@ -73,10 +73,12 @@ static CHECK(is_first_attempt)
 static bool call_helper(CONTEXT, const char *word, struct command_line *out)
 {
 	struct drbd_row resource;
-	bool known = true;
+	bool known = true, runs_lvm = false;
 	json_t *replicas = json_array(), *request = json_pack("{s:o}", "replicas", replicas);
 	for (struct disk_copy *disk = list.disks; known && disk < list.disks + list.count; disk++) {
 		const struct disk_end device = disk->from;
+		runs_lvm |= snapshot_replicates(disk) || device.kind == DISK_LVM ||
+		            disk->to.kind == DISK_LVM;
 		known =
 		    !snapshot_replicates(disk) ||
 		    (drbd_of_path(context->view, device.path, &resource, NULL) &&
@@ -92,7 +94,7 @@ static bool call_helper(CONTEXT, const char *word, struct command_line *out)
 	out->input[size++] = '\n';
 	out->input_size =
 	    (uint32_t)(size + disk_list_encode(&list, out->input + size, DISK_LIST_TEXT_MAX));
-	out->program = PROGRAM_SNAPSHOT;
+	out->program = runs_lvm ? PROGRAM_SNAPSHOT_LVM : PROGRAM_SNAPSHOT;
 	command_word(out, "%s", word);
 	return true;
 }

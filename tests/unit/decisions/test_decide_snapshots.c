@@ -1,6 +1,7 @@
 /* Which snapshot a name means, which hosts have it, and when none is taken. */
 #include <errno.h>
 
+#include "actions/programs.h"
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_names.h"
@@ -66,6 +67,31 @@ static void only_a_rotation_exceeds_the_limit(void **state)
 		if (is("rotation"))
 			give("replaces", "yes");
 		assert_only_in("remnant rotation", is_accepted("vm", "snapshot"));
+	}
+}
+
+/* A snapshot can wait for Ceph without a limit. */
+static void only_a_snapshot_on_lvm_takes_the_lock_of_lvm(void **state)
+{
+	static struct command_line command;
+	uint8_t name[OPERATION_NAME_SIZE];
+	char text[DISK_LIST_TEXT_MAX];
+	FOR_VARIANTS("ceph lvm")
+	{
+		begin("");
+		struct disk_end end = is("lvm")
+		                          ? (struct disk_end){DISK_LVM, .path = "/dev/vg/data"}
+		                          : (struct disk_end){DISK_POOLED, .path = "rbd:vms/data"};
+		list = (struct disk_list){.source = A, .target = A, .snapshot = "good", .count = 1};
+		list.disks[0] = (struct disk_copy){.from = end, .to = end, .shares = true};
+		operation_name(&op->id, name);
+		store_row(
+		    REGISTRY_BLOB, (struct bytes){name, sizeof name},
+		    (struct bytes){(uint8_t *)text, disk_list_encode(&list, text, sizeof text)});
+		const struct verb_step *take = step_of(&verb_vm_snapshot, "take the snapshot");
+		command = (struct command_line){0};
+		assert_true(take->act.build(context(), &command, &why));
+		assert_only_in("lvm", program_row(command.program)->lvm_lock);
 	}
 }
 
@@ -231,6 +257,7 @@ int main(void)
 	    cmocka_unit_test(only_a_guests_own_history_has_whole_snapshots),
 	    cmocka_unit_test(a_name_means_a_remnant_only_without_a_whole_snapshot),
 	    cmocka_unit_test(only_a_rotation_exceeds_the_limit),
+	    cmocka_unit_test(only_a_snapshot_on_lvm_takes_the_lock_of_lvm),
 	    cmocka_unit_test(a_host_has_lost_its_copy_only_by_a_later_report),
 	    cmocka_unit_test(a_volume_is_lost_only_if_no_host_may_have_it),
 	    cmocka_unit_test(a_pool_is_missing_only_in_a_complete_report),
