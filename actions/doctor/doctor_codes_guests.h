@@ -39,7 +39,7 @@
 	     "essaim storage list; dmesg | tail   # on {where}") \
 	CODE(139, VM_IO_ERROR, HOST, WARNING, "the virtual machine '{detail}' on {where} is paused by an I/O error", \
 	     "Its storage is full or has failed. The guest repeats the failed write when it is resumed. If a local storage " \
-	     "is full, 'vm migrate' can move the machine.", \
+	     "is full, 'vm migrate' can move the machine. If Ceph has blocklisted it, stop and start it.", \
 	     "essaim storage list; essaim vm resume {quoted}   # once the storage has space")
 /* clang-format on */
 

@@ -27,7 +27,10 @@
 #define ERRORS_MAX (CEPH_ERRORS_SIZE - 1)
 #define RADOS_SOCKET RESTIC_FOLDER "/rados"
 #define EXPORTS_PATH RESTIC_FOLDER "/exports"
-#define EXPORT_SLOTS 8 /* for each image: locks on bytes of that file */
+/* No host has this address, and the entry expires after a second. */
+#define UNUSED_ADDRESS "0.0.0.1:0/1"
+#define LIBRARY_LOCK "auto " /* begins the ID of a lock that librbd or the kernel has taken */
+#define EXPORT_SLOTS 8       /* for each image: locks on bytes of that file */
 
 static thread_local char reason[400];
 
@@ -304,6 +307,47 @@ int ceph_image_await_unused(const char *source, bool but_exports)
 			               "'%s' is in use by another client of Ceph: rbd status %s",
 			               source, CEPH_SPEC(source));
 	}
+}
+
+/* ---- locks ---- */
+
+int ceph_check_blocklisting(const char *source)
+{
+	const struct ceph_command block = {
+	    source, CEPH_WORDS("ceph", "osd", "blocklist", "add", UNUSED_ADDRESS, "1")};
+	/* A fail-over asks for each disk, and `ceph` is slow to start. */
+	static thread_local char allowed_pool[VOLUME_NAME_MAX + 1];
+	const struct ceph_access *access = ceph_access_of(source);
+	struct ceph_image image;
+	if (access == NULL || !ceph_image_parse(source, &image) ||
+	    strcmp(image.pool, allowed_pool) == 0)
+		return 0;
+	if (ceph_run(&block, NULL) != EACCES) {
+		say(allowed_pool, sizeof allowed_pool, "%s", image.pool);
+		return 0;
+	}
+	return EXPLAIN(EACCES,
+	               "with this key, a guest could not start again after a crash: ceph auth caps "
+	               "client.%s mon 'profile rbd' osd 'profile rbd pool=%s'",
+	               access->user, image.pool);
+}
+
+int ceph_image_check_lock(const char *source)
+{
+	const struct ceph_command command = {
+	    source, CEPH_WORDS("rbd", "lock", "ls", "--format=json", CEPH_SPEC(source))};
+	json_t *locks = NULL;
+	int error = ceph_run(&command, &locks);
+	for (size_t i = 0; error == 0 && i < json_array_size(locks); i++) {
+		const char *id = json_string_value(json_object_get(json_array_get(locks, i), "id"));
+		if (id != NULL && strncmp(id, LIBRARY_LOCK, strlen(LIBRARY_LOCK)) != 0)
+			error = EXPLAIN(EBUSY, "another program has locked '%s': rbd lock ls %s",
+			                source, CEPH_SPEC(source));
+	}
+	if (error == 0 && json_array_size(locks) > 0)
+		error = ceph_check_blocklisting(source);
+	json_decref(locks);
+	return error;
 }
 
 /* ---- exports ---- */

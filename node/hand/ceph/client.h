@@ -66,6 +66,11 @@ int ceph_image_size(const char *source, uint64_t *out);
  */
 int ceph_image_await_unused(const char *source, bool but_exports);
 
+/* EACCES: the key may not blocklist a client, as it must to take a dead one's lock. Else 0. */
+int ceph_check_blocklisting(const char *source);
+/* For an unused image: whether the next client can take its lock, and so can write. */
+int ceph_image_check_lock(const char *source);
+
 /* An image that qemu-nbd serves for one connection. */
 struct ceph_export {
 	int socket; /* It speaks NBD, and belongs to the caller. */

@@ -93,11 +93,21 @@ int ceph_disk_check(const struct vm_need *disk, bool starting)
 	                : ceph_disk_exists(source);
 }
 
+static int report_use(int error)
+{
+	return error == 0 ? VIRT_DONE
+	                  : virt_fail(error == EBUSY ? CAUSE_EXIT(CAUSE_IN_USE) : VIRT_REFUSED,
+	                              "%s", ceph_reason());
+}
+
+int ceph_disk_check_lock(const char *source)
+{
+	return report_use(ceph_image_check_lock(source));
+}
+
 /* Ceph would let two clients write. A fenced host is no longer a client by the end of the wait. */
 int ceph_disk_await_unused(const char *source)
 {
 	int error = ceph_image_await_unused(source, true);
-	return error == 0 ? VIRT_DONE
-	                  : virt_fail(error == EBUSY ? CAUSE_EXIT(CAUSE_IN_USE) : VIRT_REFUSED,
-	                              "%s", ceph_reason());
+	return error == 0 ? ceph_disk_check_lock(source) : report_use(error);
 }

@@ -55,11 +55,11 @@ static int end_crashed(virDomainPtr domain)
 	return virDomainDestroy(domain) < 0 ? virt_failed() : VIRT_DONE;
 }
 
-/* Ceph's monitors may have changed since the machine was defined. Its definition stays as it is. */
+/* What disks on Ceph need applies only to this start. The definition stays as it is. */
 static int create(virDomainPtr domain, const char *xml, bool saved)
 {
 	xmlDocPtr document = xmlReadDoc((const xmlChar *)xml, NULL, NULL, XML_PARSE_NONET);
-	char *updated = !saved && document != NULL && disks_update_monitors(document)
+	char *updated = !saved && document != NULL && disks_prepare_ceph(document)
 	                    ? node_text(xmlDocGetRootElement(document))
 	                    : NULL;
 	xmlFreeDoc(document);

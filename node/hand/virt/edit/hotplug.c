@@ -166,9 +166,10 @@ static int check_source(virConnectPtr libvirt, const json_t *device)
 	if (code == VIRT_DONE && user.use == DISK_USED)
 		return virt_fail(VIRT_REFUSED, "'%s' already has the disk %s\tessaim vm show %s",
 		                 user.name, path, SHELL_WORD(user.name));
-	return code == VIRT_DONE && source_is_ceph(path)
-	           ? ceph_disk_check_tag(path, edit_text(device, "tag"))
-	           : code;
+	if (code != VIRT_DONE || !source_is_ceph(path))
+		return code;
+	code = ceph_disk_check_tag(path, edit_text(device, "tag"));
+	return code == VIRT_DONE ? ceph_disk_check_lock(path) : code;
 }
 
 static int try_add(struct machine *m, const json_t *device)
@@ -285,7 +286,10 @@ static int guest_has(virDomainPtr domain, xmlNodePtr device)
 
 static bool plug_element(virDomainPtr domain, xmlNodePtr device)
 {
-	char *xml = node_text(device);
+	xmlNodePtr live = xmlDocCopyNode(device, device->doc, 1);
+	disk_prepare_ceph(live);
+	char *xml = node_text(live != NULL ? live : device);
+	xmlFreeNode(live);
 	bool plugged = virDomainAttachDeviceFlags(domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0;
 	free(xml);
 	return plugged;

@@ -154,24 +154,47 @@ static bool has_monitors(xmlNodePtr source, const char *list)
 	return host == NULL;
 }
 
-bool disks_update_monitors(xmlDocPtr document)
+static bool update_monitors(xmlNodePtr source, const struct ceph_access *access)
+{
+	struct ceph_monitor monitor;
+	if (access == NULL || has_monitors(source, access->monitors))
+		return false;
+	node_remove_children(source, "host");
+	for (const char *list = access->monitors; ceph_monitor_next(&list, &monitor);)
+		node_set(NODE(source, "host", "name", monitor.host), "port",
+		         monitor.port != 0 ? DECIMAL(monitor.port) : NULL);
+	return true;
+}
+
+/* Otherwise a guest that Ceph has blocklisted fails every write, and libvirt reports nothing. */
+static bool pause_on_write_error(xmlNodePtr driver)
+{
+	if (driver == NULL || node_get(driver, "error_policy")[0] != '\0')
+		return false;
+	node_set(driver, "error_policy", "stop");
+	if (node_get(driver, "rerror_policy")[0] == '\0')
+		node_set(driver, "rerror_policy", "report");
+	return true;
+}
+
+bool disk_prepare_ceph(xmlNodePtr disk)
+{
+	xmlNodePtr source = node_child(disk, "source");
+	xmlNodePtr secret = node_child(node_child(source, "auth"), "secret");
+	if (!ceph_disk_is_ours(node_get(source, "name"), node_get(secret, "usage")))
+		return false;
+	bool changed = update_monitors(source, ceph_access_of(disk_source(disk)));
+	if (node_child(disk, "readonly") == NULL)
+		changed |= pause_on_write_error(node_child(disk, "driver"));
+	return changed;
+}
+
+bool disks_prepare_ceph(xmlDocPtr document)
 {
 	bool changed = false;
 	for (xmlNodePtr disk = NULL;
-	     (disk = node_next(devices_of(document), "disk", disk)) != NULL;) {
-		xmlNodePtr source = node_child(disk, "source");
-		xmlNodePtr secret = node_child(node_child(source, "auth"), "secret");
-		const struct ceph_access *access = ceph_access_of(disk_source(disk));
-		if (access == NULL || has_monitors(source, access->monitors) ||
-		    !ceph_disk_is_ours(node_get(source, "name"), node_get(secret, "usage")))
-			continue;
-		struct ceph_monitor monitor;
-		node_remove_children(source, "host");
-		for (const char *list = access->monitors; ceph_monitor_next(&list, &monitor);)
-			node_set(NODE(source, "host", "name", monitor.host), "port",
-			         monitor.port != 0 ? DECIMAL(monitor.port) : NULL);
-		changed = true;
-	}
+	     (disk = node_next(devices_of(document), "disk", disk)) != NULL;)
+		changed |= disk_prepare_ceph(disk);
 	return changed;
 }
 

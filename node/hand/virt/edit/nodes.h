@@ -42,8 +42,9 @@ xmlNodePtr devices_of(xmlDocPtr document);
 const char *disk_source(xmlNodePtr disk);
 /* Replaces its type and <source>. An image of Ceph gets this host's access to its pool. */
 void disk_set_source(xmlNodePtr disk, const char *source, bool block);
-/* Gives the disks on Ceph storages their present monitors. False: nothing had to change. */
-bool disks_update_monitors(xmlDocPtr document);
+/* Gives a disk on a Ceph storage its present monitors and an error policy. False: no change. */
+bool disk_prepare_ceph(xmlNodePtr disk);
+bool disks_prepare_ceph(xmlDocPtr document);
 /* The target of a <disk> or the MAC address of an <interface>; "" for other elements. */
 const char *device_name(xmlNodePtr device);
 /* The disk or card with that name or source. */
