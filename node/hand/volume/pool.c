@@ -41,6 +41,12 @@ void pool_require_deletable(const char *source)
 	pool_kind_of(source)->require_unused(source);
 }
 
+bool pool_is_half_removed(const char *source)
+{
+	const struct pool_kind *kind = pool_kind_of(source);
+	return kind->is_half_removed != NULL && kind->is_half_removed(source);
+}
+
 void pool_inspect(const struct disk_list *list, struct disk_copy *disk)
 {
 	const char *source = disk->from.path;
@@ -74,16 +80,14 @@ static bool require_deletable(const char *source)
 	bool found = exists(source);
 	if (found)
 		pool_require_deletable(source);
-	return found;
+	return found || pool_is_half_removed(source);
 }
 
 /* A repair or an undo does not know which operation's tag the volume has. */
 static void rename_volume(const char *source, const char *new_source)
 {
 	if (pool_require(source, "").tag[0] == '\0')
-		fail_with(CAUSE_EXIT(CAUSE_EXISTS),
-		          "'%s' lacks essaim's tag, so it may belong to another user of the pool",
-		          source);
+		fail_with(CAUSE_EXIT(CAUSE_EXISTS), POOL_NO_TAG, source);
 	pool_kind_of(source)->require_unused(source);
 	pool_kind_of(source)->rename(source, new_source);
 	pool_kind_of(source)->await(new_source);
@@ -183,11 +187,15 @@ static void discard(const struct new_disk *t)
 			kind_of(t)->set_tag(t->end->path, NULL);
 		return;
 	}
-	if (exists(staged))
+	if (exists(staged) || pool_is_half_removed(staged))
 		kind_of(t)->remove(staged);
 	if (is_published(t)) {
 		kind_of(t)->require_unused(t->end->path);
-		kind_of(t)->remove(t->end->path);
+		/* Only the staged name would prove that a half-removed volume is ours. */
+		bool renames = kind_of(t)->is_half_removed != NULL;
+		if (renames)
+			kind_of(t)->rename(t->end->path, staged);
+		kind_of(t)->remove(renames ? staged : t->end->path);
 	}
 	if (t->disk->shares && t->disk->from.kind == DISK_POOLED) {
 		kind_of(t)->drop_snapshot(t->disk->from.path, t->tag);

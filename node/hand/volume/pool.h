@@ -24,6 +24,7 @@
 
 #include "node/hand/volume/volume.h"
 
+#define POOL_NO_TAG "'%s' lacks essaim's tag, so it may belong to another user of the pool"
 #define OTHER_SNAPSHOTS "'%s' has snapshots that essaim did not take: remove them first (%s)"
 
 struct pool_volume {
@@ -39,6 +40,8 @@ struct pool_kind {
 	struct space (*space)(const char *place);
 
 	struct pool_volume (*look)(const char *source);
+	/* NULL, or whether `remove` must be repeated although `look` finds nothing. */
+	bool (*is_half_removed)(const char *source);
 	uint64_t (*data_bytes)(const char *source);
 	void (*require_unused)(const char *source);
 	/* These two may be NULL. The second returns the bytes that the snapshot takes at once.
@@ -85,6 +88,8 @@ void pool_place_of(const char *source, char out[DISK_KEPT_PATH_SIZE]);
 /* Fails unless it exists, and has that tag if `tag` is not empty. */
 struct pool_volume pool_require(const char *source, const char *tag);
 void pool_require_deletable(const char *source);
+/* Such a volume has no tag any more, so ask only for a name that contains one. */
+bool pool_is_half_removed(const char *source);
 /* Checks a source, and sets its sizes. */
 void pool_inspect(const struct disk_list *list, struct disk_copy *disk);
 

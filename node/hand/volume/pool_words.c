@@ -52,7 +52,9 @@ static const char *pending_name(const struct call *c, struct pool_volume *out)
 	if (out->exists)
 		return c->withdrawn;
 	*out = c->kind->look(c->made);
-	return out->exists ? c->made : NULL;
+	if (out->exists)
+		return c->made;
+	return pool_is_half_removed(c->withdrawn) ? c->withdrawn : NULL;
 }
 
 static struct pool_volume require_ours(const struct call *c)
@@ -126,6 +128,10 @@ static void place(const struct call *c)
 	const char *pending = pending_name(c, &volume);
 	if (pending == NULL)
 		fail_with(FILE_MISSING, "the new volume '%s' is missing", c->source);
+	if (!volume.exists)
+		fail("'%s' is half removed: run 'rbd rm %s', and then 'essaim volume forget "
+		     "--missing'",
+		     c->source, CEPH_SPEC(pending));
 	require_absent(c, c->source);
 	if (pending == c->made && strcmp(volume.tag, c->own) != 0)
 		c->kind->set_tag(pending, c->own);

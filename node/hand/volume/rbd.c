@@ -20,8 +20,7 @@
 #define SPEC_SIZE (DISK_KEPT_PATH_SIZE + VOLUME_TAG_MAX + 2)
 #define EXAMINE_EVERY_S 45
 #define DEPTH_MAX 8 /* Each ancestor slows reads down, and the kernel refuses more than 16. */
-/* No host has this address, and the entry expires after a second. */
-#define UNUSED_ADDRESS "0.0.0.1:0/1"
+#define OBJECT_BYTES (4U << 20) /* of an image, by default */
 
 #define RBD(source, ...) (&(struct ceph_command){source, CEPH_WORDS("rbd", __VA_ARGS__)})
 #define SLOW_RBD(source, ...)                                                                      \
@@ -85,6 +84,10 @@ static int measure(const char *place, uint64_t *out_size, uint64_t *out_free)
 		*out_free = number_at(use, "max_avail");
 		if (quota != 0 && stored + *out_free > quota)
 			*out_free = quota > stored ? quota - stored : 0;
+		uint64_t objects = number_at(use, "objects"),
+			 most = number_at(use, "quota_objects");
+		if (most != 0 && objects + *out_free / OBJECT_BYTES >= most)
+			*out_free = most > objects ? (most - objects) * OBJECT_BYTES : 0;
 		*out_size = stored + *out_free;
 	}
 	json_decref(report);
@@ -161,7 +164,6 @@ static int probe(const char *place)
 	return FILE_DONE;
 }
 
-/* After a crash, the next writer must blocklist the client that has died with the image's lock. */
 void rbd_verify(const char *place)
 {
 	char object[40];
@@ -169,17 +171,13 @@ void rbd_verify(const char *place)
 	const struct ceph_command create = {place,
 	                                    CEPH_WORDS("rados", "--pool", pool, "create", object)},
 				  remove = {place,
-	                                    CEPH_WORDS("rados", "--pool", pool, "rm", object)},
-				  block = {place, CEPH_WORDS("ceph", "osd", "blocklist", "add",
-	                                                     UNUSED_ADDRESS, "1")};
+	                                    CEPH_WORDS("rados", "--pool", pool, "rm", object)};
 	say(object, sizeof object, "essaim.check.%08x", arc4random());
 	json_decref(ask(RBD(place, "ls", "--format=json", pool)));
 	rbd_check(ceph_run(&create, NULL));
 	rbd_check(ceph_run(&remove, NULL));
-	if (ceph_run(&block, NULL) == EACCES)
-		fail("with this key, a guest could not start again after a crash: ceph auth caps "
-		     "client.%s mon 'profile rbd' osd 'profile rbd pool=%s'",
-		     ceph_access_of(place)->user, pool);
+	if (ceph_check_blocklisting(place) != 0)
+		fail("%s", ceph_reason());
 }
 
 /* ---- reading ---- */
@@ -197,6 +195,39 @@ static struct pool_volume look(const char *source)
 	rbd_check(ceph_image_tag(source, info, volume.tag, sizeof volume.tag));
 	json_decref(info);
 	return volume;
+}
+
+/* Ceph lists it until the removal is complete, and `rbd ls -l` fails for the whole pool. */
+static bool is_half_removed(const char *source)
+{
+	char place[DISK_KEPT_PATH_SIZE];
+	bool listed = false;
+	pool_place_of(source, place);
+	json_t *names = ask(RBD(place, "ls", "--format=json", CEPH_SPEC(place)));
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		listed |= name != NULL && strcmp(name, source + strlen(place) + 1) == 0;
+	}
+	json_decref(names);
+	return listed && ceph_image_info(source, NULL) == ENOENT;
+}
+
+static void require_adoptable(const char *source)
+{
+	json_t *info = NULL;
+	bool has_layering = false;
+	rbd_check(ceph_image_info(source, &info));
+	const json_t *features = json_object_get(info, "features");
+	for (size_t i = 0; i < json_array_size(features); i++) {
+		const char *feature = json_string_value(json_array_get(features, i));
+		has_layering |= feature != NULL && strcmp(feature, "layering") == 0;
+	}
+	bool has_data_pool = json_object_get(info, "data_pool") != NULL;
+	json_decref(info);
+	if (has_data_pool || !has_layering)
+		fail("'%s' %s: leave out --in-place to copy it", source,
+		     has_data_pool ? "has a separate data pool, which a revert would leave"
+		                   : "lacks the feature 'layering', which snapshots need");
 }
 
 /* Unlike `rbd du`, this includes the data of a clone's ancestors. */
@@ -292,14 +323,21 @@ static void drop_snapshot(const char *source, const char *tag)
 /* An image that is removed halfway keeps its space, so that command is never interrupted. */
 static void remove_image(const char *source)
 {
-	json_t *snapshots = snapshots_of(source);
+	struct ceph_command removal = {
+	    source, CEPH_WORDS("rbd", "rm", "--no-progress", CEPH_SPEC(source)), .finishes = true};
+	json_t *snapshots = NULL;
+	int error =
+	    ceph_run(RBD(source, "snap", "ls", "--format=json", CEPH_SPEC(source)), &snapshots);
+	rbd_check(error == ENOENT ? 0 : error); /* A half-removed image cannot be opened. */
 	for (size_t i = 0; i < json_array_size(snapshots); i++) {
 		if (is_ours(json_array_get(snapshots, i)))
 			drop_snapshot(source, text_at(json_array_get(snapshots, i), "name"));
 	}
 	json_decref(snapshots);
-	change(&(struct ceph_command){
-	    source, CEPH_WORDS("rbd", "rm", "--no-progress", CEPH_SPEC(source)), .finishes = true});
+	error = try_change(&removal);
+	if (error != 0 && error != ETIMEDOUT && error != ENOSPC && is_half_removed(source))
+		error = try_change(&removal);
+	rbd_check(error);
 }
 
 /* A parent in the trash has no name, only its ID. */
@@ -325,7 +363,9 @@ const struct pool_kind rbd_kind = {
     .probe = probe,
     .space = space,
     .look = look,
+    .is_half_removed = is_half_removed,
     .data_bytes = data_bytes,
+    .require_adoptable = require_adoptable,
     .require_unused = require_no_user,
     .require_own_snapshots = require_own_snapshots,
     .await = skip_deactivation,
