@@ -6,6 +6,7 @@ from typing import Any
 
 import counter
 import import_files
+import lab
 from backup_site import Repository
 from case import case
 from ceph import POOL, USER
@@ -87,7 +88,8 @@ def namesakes(clusters: list[Any]) -> None:
     for image in ("web", "data"):  # Another cluster has made them.
         s.ceph.run("rbd", "image-meta", "set", f"{POOL}/{image}", "essaim.tag", "essaim-7-0123456789abcdef")
     for words in ("vm start web", "vm start web --on n2", "vm migrate web --to n2",
-                  "vm migrate web --to n2 --storage pool=local", "vm attach other --volume pool/data"):
+                  "vm migrate web --to n2 --storage pool=local", "vm attach other --volume pool/data",
+                  "backup run web --keep 1"):
         for option in (["--dry-run"], []):
             s.fails(*words.split(), *option, says="is not the recorded volume")
     for words in ("vm revert web --to good", "backup restore web"):
@@ -213,6 +215,31 @@ def depth(clusters: list[Any]) -> None:
     s.expect_empty()
 
 
+def requires_the_same_cluster(s: CephSite, folder: Path, configuration: object) -> None:
+    words = ("vm", "import", configuration, "--name", "wrong", "--copy", "--storage", "local")
+    storage = f"rbd: ceph\n\tcontent images\n\tpool {POOL}\n"
+    (folder / "storage.cfg").write_text(storage)
+    s.fails(*words, says="names its monitors")
+    (folder / "ceph.conf").write_text(f"[global]\n\t mon_host = {lab.ROUTER}:16789 {lab.ROUTER}\n")
+    s.do(*words, "--dry-run")
+    (folder / "storage.cfg").write_text(f"{storage}\tmonhost {lab.ROUTER}:16789\n")
+    s.fails(*words, says="no monitor in common")
+    (folder / "ceph.conf").unlink()
+    (folder / "storage.cfg").write_text(f"{storage}\tmonhost {lab.ROUTER}:16789;{lab.ROUTER}:6789\n")
+
+
+def adopts_only_plain_images(s: CephSite, folder: Path) -> None:
+    s.ceph.run("ceph", "osd", "pool", "create", "data", "8")
+    for number, (options, says) in enumerate((("--size 4M --data-pool data", "separate data pool"),
+                                              ("--size 4M --image-feature exclusive-lock", "lacks the feature"),
+                                              ("--size 5000001B", "rbd resize --size 5M")), 101):
+        s.ceph.run("rbd", "create", *options.split(), f"{POOL}/vm-{number}-disk-0")
+        path = import_files.write(folder / f"{number}.conf", f"memory: 16\nvirtio0: ceph:vm-{number}-disk-0\n")
+        s.fails("vm", "import", path, "--name", "odd", "--in-place", "--confirm", "odd", says=says)
+        s.ceph.run("rbd", "resize", "--size", "5M", f"{POOL}/vm-{number}-disk-0")
+        s.do("vm", "import", path, "--name", f"copy{number}", "--copy", "--storage", "local")
+
+
 @case("ceph: machines are backed up from the pool, restored into it, and imported in place or by a copy", lasts=80)
 def backups_and_imports(clusters: list[Any]) -> None:
     s = CephSite(clusters)
@@ -227,9 +254,10 @@ def backups_and_imports(clusters: list[Any]) -> None:
 
     folder = Path(s.c.folder, "pve")
     folder.mkdir()
-    (folder / "storage.cfg").write_text(f"rbd: ceph\n\tcontent images\n\tpool {POOL}\n")
     configuration = import_files.write(folder / "100.conf", "memory: 16\nvga: none\nvirtio0: ceph:vm-100-disk-0\n")
     s.ceph.write("vm-100-disk-0", bootable())
+    requires_the_same_cluster(s, folder, configuration)
+    adopts_only_plain_images(s, folder)
     s.do("vm", "import", configuration, "--name", "copied", "--copy", "--storage", "local")
     expect(s.file(1, f"{FOLDER}/copied.raw").read_bytes() == bootable(), "an image is copied out of the pool")
     expect(not s.ceph.ask("rbd", "image-meta", "list", f"{POOL}/vm-100-disk-0"), "and is not changed by that")
