@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <strings.h>
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
@@ -123,7 +122,7 @@ bool ceph_monitors_overlap(const char *first, const char *second)
 	struct ceph_monitor a, b;
 	while (next_valid_monitor(&first, &a)) {
 		for (const char *rest = second; next_valid_monitor(&rest, &b);) {
-			if (a.port == b.port && strcasecmp(a.host, b.host) == 0)
+			if (a.port == b.port && strcmp(a.host, b.host) == 0)
 				return true;
 		}
 	}
