@@ -102,7 +102,8 @@ static int report_use(int error)
 
 int ceph_disk_check_lock(const char *source)
 {
-	return report_use(ceph_image_check_lock(source));
+	int error = ceph_image_check_lock(source);
+	return report_use(error == ENOENT ? 0 : error);
 }
 
 /* Ceph would let two clients write. A fenced host is no longer a client by the end of the wait. */

@@ -25,7 +25,7 @@ void ceph_disk_take_tags(char **arguments);
 int ceph_disk_check(const struct vm_need *disk, bool starting);
 int ceph_disk_exists(const char *source);
 int ceph_disk_await_unused(const char *source);
-/* Refuses an image whose lock the guest could not take. */
+/* Refuses an image whose lock the guest could not take. It need not exist yet. */
 int ceph_disk_check_lock(const char *source);
 
 #endif
