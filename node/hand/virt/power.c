@@ -63,9 +63,16 @@ static int create(virDomainPtr domain, const char *xml, bool saved)
 	                    ? node_text(xmlDocGetRootElement(document))
 	                    : NULL;
 	xmlFreeDoc(document);
-	if (updated == NULL)
+	/*
+	 * If a temporary definition fails validation, libvirt ignores all later edits until it is
+	 * restarted. A plain start reports the same error without that effect.
+	 */
+	virConnectPtr libvirt = virDomainGetConnect(domain);
+	if (updated == NULL || !virt_would_start(libvirt, updated)) {
+		free(updated);
 		return virDomainCreate(domain);
-	virDomainPtr started = virDomainCreateXML(virDomainGetConnect(domain), updated, 0);
+	}
+	virDomainPtr started = virDomainCreateXML(libvirt, updated, 0);
 	free(updated);
 	return started != NULL ? virDomainFree(started) : -1;
 }

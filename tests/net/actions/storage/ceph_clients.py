@@ -5,15 +5,17 @@ import signal
 import subprocess
 from pathlib import Path
 from typing import Any
+from xml.etree import ElementTree
 
 from case import case
 from ceph import POOL, USER
 from ceph_site import CephSite
 from ceph_volumes import create, delete
 from cluster import Failure, expect, wait_for
-from everyday_site import values
+from everyday_site import local_file, values
 
 REMOVAL = "rbd\0rm\0"
+UNKNOWN_FEATURE = "<cpu><model>qemu64</model><feature policy='require' name='no-such-feature'/></cpu>"
 
 
 def process_with(*words: str) -> int:
@@ -59,6 +61,21 @@ def cannot_write(clusters: list[Any]) -> None:
     grant_on_monitors(s, "profile rbd")
     s.do("vm", "start", "web")
     s.counts_in("web", boots=3)
+
+
+@case("ceph: a definition that libvirt has refused to start can be corrected", lasts=40)
+def corrected_definition(clusters: list[Any]) -> None:
+    s = CephSite(clusters)
+    create(s, "web")
+    correct = s.h[1].virsh("dumpxml", "web").stdout
+    mistaken = ElementTree.fromstring(correct)
+    mistaken[:] = [*(child for child in mistaken if child.tag != "cpu"), ElementTree.fromstring(UNKNOWN_FEATURE)]
+    s.h[1].virsh("define", local_file(s, "mistaken.xml", ElementTree.tostring(mistaken)))
+    s.fails("vm", "start", "web", says="no-such-feature")
+    s.h[1].virsh("define", local_file(s, "correct.xml", correct.encode()))
+    expect("no-such-feature" not in s.h[1].virsh("dumpxml", "--inactive", "web").stdout, "the correction is stored")
+    s.do("vm", "start", "web")
+    s.counts_in("web")
 
 
 def make_slow_to_remove(s: CephSite, name: str) -> None:
