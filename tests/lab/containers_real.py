@@ -58,7 +58,9 @@ def is_confined(site: Site) -> None:
     expect(facts.split()[:5] == [str(128 << 20), "100000", "100000", "MemTotal:", str(128 << 10)], facts)
     expect(inside(site, "echo max 2>&1 >/sys/fs/cgroup/memory.max || true; cat /sys/fs/cgroup/memory.max")
            .endswith(str(128 << 20)), "the guest cannot raise its limit")
-    expect(site["a"].sh("find /sys/fs/cgroup -path '*6c786331/cpuset.cpus' -exec cat {} +").split() == ["0"],
+    # find fails if the cgroup of a short-lived helper disappears during the search.
+    search = "find /sys/fs/cgroup -path '*6c786331/cpuset.cpus' -exec cat {} + 2>/dev/null || true"
+    expect(site["a"].sh(search).split() == ["0"],
            "it is bound to a CPU")
     expect(int(site["a"].sh("cat /proc/sys/fs/inotify/max_user_instances")) == 65536, "the package raises the limit")
     expect(site["a"].try_("systemctl restart 'essaim-lxc@*'")[0] != 0, "systemd refuses to restart its service")
