@@ -85,7 +85,9 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
 	/* Neither a Primary on the other host nor a repair waits for the next probe of a bad
 	 * sector. */
-	bool probe_now = p->standalone_since == s->now || local->in_sync || local->receives_resync;
+	bool probe_now = p->standalone_since == s->now || local->in_sync ||
+	                 local->receives_resync || (s->locked && !p->was_locked);
+	p->was_locked = s->locked;
 	if (p->probe_paused && (probe_now || !p->unreadable))
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
@@ -332,6 +334,11 @@ static bool may_thaw(const struct drbd_situation *s)
 	return s->row->kind == DRBD_PER_DISK && !(s->placed_elsewhere && s->local.diskless);
 }
 
+static bool has_paused_resync(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return p->unreadable && s->local.connected && !s->local.diskless;
+}
+
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	bool hit_bad_sector =
@@ -342,7 +349,7 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
 		return DRBD_TASK_THAW_PEER;
-	if (p->unreadable && s->local.connected && !s->local.diskless) /* Its resync is paused. */
+	if (has_paused_resync(s, p))
 		return DRBD_TASK_RECONNECT;
 	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now) &&
 	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p) &&
@@ -461,6 +468,9 @@ static void find_local_tasks(const struct drbd_situation *s, struct drbd_progres
 	/* A backup can lock the resource for hours, and the note would prevent a fail-over. */
 	if (!s->split && s->local.in_sync && must_forget_failure(s, progress))
 		wanted[DISK] = DRBD_TASK_FORGET_FAILURE;
+	/* The operation that holds the lock may be waiting for that resync. */
+	if (!s->split && s->locked && has_paused_resync(s, progress))
+		wanted[CONNECTION] = DRBD_TASK_RECONNECT;
 	if (s->split || s->locked)
 		return;
 	wanted[ROLE] =

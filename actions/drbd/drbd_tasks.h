@@ -125,6 +125,7 @@ struct drbd_progress {
 	bool probe_paused; /* The next connection waits for the next probe of a bad sector. */
 	bool disk_refused; /* An attachment was cancelled, and none has succeeded since. */
 	bool unreadable;   /* essaim-drbd has last reported a bad sector */
+	bool was_locked;   /* in the previous round */
 	instant not_before[DRBD_TASKS];
 	uint32_t failures[DRBD_TASKS]; /* in a row */
 	uint32_t attachments;          /* recent ones, after each of which the disk failed again */

@@ -115,15 +115,21 @@ static int unshare_resource(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+static void connect_if_standalone(const struct resource *resource, const struct drbd_local *local,
+                                  const char *mode)
+{
+	if (mode != NULL && local->standalone && note_exists(resource->row.name, NOTE_TAKEN))
+		refuse("the other host may have frozen writes from before the failover: reset it");
+	note_remove(resource->row.name, NOTE_TAKEN);
+	if (local->standalone && !has_failed_io(resource, local))
+		resource_connect(resource, mode != NULL && strcmp(mode, "shared") == 0);
+}
+
 static int reconnect(const struct resource *resource, char **arguments)
 {
 	struct drbd_local local = resource_lock(resource);
-	bool shared = arguments[0] != NULL && strcmp(arguments[0], "shared") == 0;
-	if (arguments[0] != NULL && local.standalone && note_exists(resource->row.name, NOTE_TAKEN))
-		refuse("the other host may have frozen writes from before the failover: reset it");
-	note_remove(resource->row.name, NOTE_TAKEN);
-	if (local.standalone && !has_failed_io(resource, &local))
-		resource_connect(resource, shared);
+	if (arguments[0] == NULL || strcmp(arguments[0], "probe") != 0)
+		connect_if_standalone(resource, &local, arguments[0]);
 	if (local.in_sync || local.receives_resync)
 		bad_sector_forget(resource);
 	bad_sector_resume_resync(resource);

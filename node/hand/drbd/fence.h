@@ -19,6 +19,7 @@
  *     share, unshare    allows and forbids two primaries
  *     reconnect [shared]  connects it if it is StandAlone; during a migration, with two primaries
  *     reconnect cautious  the same, unless this host has taken over: the peer may still be Primary
+ *     reconnect probe   connects nothing; only ends a resync's pause if its bad sector is readable
  *     disconnect        makes it StandAlone, unless a Primary needs the other disk
  *     hold-off          disconnects a peer that holds up I/O
  *     thaw              restarts I/O that waits for data which is within reach again

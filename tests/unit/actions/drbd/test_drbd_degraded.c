@@ -99,6 +99,19 @@ static void a_bad_sector_is_probed_rarely_but_delays_no_connection(void **state)
 	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), DRBD_REPAIR_DELAY / SECOND);
 }
 
+static void an_operation_does_not_keep_a_resync_paused(void **state)
+{
+	situation.flow.resyncing = false;
+	progress.unreadable = true;
+	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now);
+	situation.locked = true;
+	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), 0);
+	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now);
+	assert_in_range(seconds_until(DRBD_TASK_RECONNECT), 60, 600);
+	set_connected(false);
+	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), -1);
+}
+
 static void a_copy_with_a_bad_sector_is_proven_current_by_a_live_report(void **state)
 {
 	for (int obstacle = 0; obstacle < 6; obstacle++) {
@@ -316,6 +329,7 @@ int main(void)
 	    cmocka_unit_test_setup(the_pause_after_a_stall_doubles_up_to_a_limit, set_up),
 	    cmocka_unit_test_setup(a_bad_sector_of_the_peer_keeps_the_older_disk_detached, set_up),
 	    cmocka_unit_test_setup(a_bad_sector_is_probed_rarely_but_delays_no_connection, set_up),
+	    cmocka_unit_test_setup(an_operation_does_not_keep_a_resync_paused, set_up),
 	    cmocka_unit_test_setup(each_failed_resync_to_the_primary_is_followed_by_an_announcement,
 	                           set_up),
 	    cmocka_unit_test_setup(
