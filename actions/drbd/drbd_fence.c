@@ -46,6 +46,7 @@ struct drbd_local drbd_local_of(const struct drbd_resource *resource)
 	local.peer_up_to_date = is(copy->disk, "UpToDate");
 	local.receives_resync =
 	    is(resource->volumes[0].disk, "Inconsistent") && local.peer_up_to_date;
+	local.resync_paused = strncmp(copy->replication, "PausedSync", 10) == 0;
 	local.in_sync =
 	    local.disk == DRBD_DISK_UP_TO_DATE && local.peer_up_to_date && copy->out_of_sync == 0 &&
 	    (is(copy->replication, "Established") || strncmp(copy->replication, "Verify", 6) == 0);

@@ -46,8 +46,9 @@ struct drbd_local {
 	bool went_alone;  /* It has a bitmap generation, and so writes that the peer lacks. */
 	bool peer_primary, peer_diskless, peer_up_to_date; /* all false without a connection */
 	bool receives_resync;
-	bool in_sync;    /* connected, both UpToDate, and no block is known to differ */
-	bool has_failed; /* since it was proven current; only essaim-drbd knows this */
+	bool resync_paused; /* by either host */
+	bool in_sync;       /* connected, both UpToDate, and no block is known to differ */
+	bool has_failed;    /* since it was proven current; only essaim-drbd knows this */
 };
 
 /* `resource` may be NULL: it is not up. */

@@ -28,6 +28,11 @@ static bool peer_outdated(const struct drbd_situation *s)
 	return s->row->copies[1 - s->side].outdated != 0;
 }
 
+bool drbd_is_reserved(const struct drbd_situation *s)
+{
+	return s->locked || s->being_replaced;
+}
+
 /* ---- how long a state has lasted ---- */
 
 static void clock_state(instant *since, bool holds, instant now)
@@ -86,8 +91,10 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	/* Neither a Primary on the other host nor a repair waits for the next probe of a bad
 	 * sector. */
 	bool probe_now = p->standalone_since == s->now || local->in_sync ||
-	                 local->receives_resync || (s->locked && !p->was_locked);
-	p->was_locked = s->locked;
+	                 local->receives_resync ||
+	                 (local->connected && drbd_is_reserved(s) && !p->was_reserved);
+	p->was_reserved = drbd_is_reserved(s);
+	p->pause_probed &= local->resync_paused;
 	if (p->probe_paused && (probe_now || !p->unreadable))
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
@@ -334,9 +341,11 @@ static bool may_thaw(const struct drbd_situation *s)
 	return s->row->kind == DRBD_PER_DISK && !(s->placed_elsewhere && s->local.diskless);
 }
 
+/* Only essaim-drbd knows whether it has paused a resync, so each pause is probed at least once. */
 static bool has_paused_resync(const struct drbd_situation *s, const struct drbd_progress *p)
 {
-	return p->unreadable && s->local.connected && !s->local.diskless;
+	return s->local.connected && !s->local.diskless &&
+	       (p->unreadable || (s->local.resync_paused && !p->pause_probed));
 }
 
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
@@ -462,15 +471,15 @@ static void find_local_tasks(const struct drbd_situation *s, struct drbd_progres
 	wanted[MARKS] = must_come_up(s, progress) ? DRBD_TASK_BRING_UP : mark_task(s);
 	if (progress->brought_up || s->machine_runs)
 		wanted[GUEST] = guest_task(s, progress);
+	/* The operation may be waiting for that resync. */
+	if (!s->split && drbd_is_reserved(s) && has_paused_resync(s, progress))
+		wanted[CONNECTION] = DRBD_TASK_RECONNECT;
 	if (!progress->brought_up || !s->local.up)
 		return;
 	wanted[URGENT] = urgent_task(s, progress);
 	/* A backup can lock the resource for hours, and the note would prevent a fail-over. */
 	if (!s->split && s->local.in_sync && must_forget_failure(s, progress))
 		wanted[DISK] = DRBD_TASK_FORGET_FAILURE;
-	/* The operation that holds the lock may be waiting for that resync. */
-	if (!s->split && s->locked && has_paused_resync(s, progress))
-		wanted[CONNECTION] = DRBD_TASK_RECONNECT;
 	if (s->split || s->locked)
 		return;
 	wanted[ROLE] =
@@ -531,6 +540,7 @@ void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant
 		progress->standalone_since = 0;
 	if (task == DRBD_TASK_THAW)
 		progress->stalled_since = 0;
+	progress->pause_probed |= task == DRBD_TASK_RECONNECT;
 	progress->peer_may_hang &= task != DRBD_TASK_THAW_PEER;
 	progress->failure_forgotten |= task == DRBD_TASK_FORGET_FAILURE;
 	progress->stack_mapped |= task == DRBD_TASK_MAP_STACK;

@@ -125,7 +125,8 @@ struct drbd_progress {
 	bool probe_paused; /* The next connection waits for the next probe of a bad sector. */
 	bool disk_refused; /* An attachment was cancelled, and none has succeeded since. */
 	bool unreadable;   /* essaim-drbd has last reported a bad sector */
-	bool was_locked;   /* in the previous round */
+	bool was_reserved; /* in the previous round */
+	bool pause_probed; /* The resync is paused, but not for a bad sector of this host. */
 	instant not_before[DRBD_TASKS];
 	uint32_t failures[DRBD_TASKS]; /* in a row */
 	uint32_t attachments;          /* recent ones, after each of which the disk failed again */
@@ -136,6 +137,9 @@ struct drbd_progress {
 	bool peer_may_hang;     /* It may have waited for data during this connection. */
 	bool failure_forgotten; /* and it has been current ever since */
 };
+
+/* Whether an operation is working on the resource. DRBD_TASK_RECONNECT must then only probe. */
+bool drbd_is_reserved(const struct drbd_situation *s);
 
 /*
  * Whether the machine's newest data is out of reach on the peer. DRBD_TASK_ATTACH_DISK then takes

@@ -253,7 +253,8 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 	drbd_call_add(out, s->row, s->side);
 	if (task == DRBD_TASK_BRING_UP && realpath(upkeep.body->config.socket, socket) != NULL)
 		command_word(out, "%s", socket);
-	if (task == DRBD_TASK_RECONNECT && s->locked)
+	if (task == DRBD_TASK_RECONNECT &&
+	    (drbd_is_reserved(s) || (s->local.connected && !progress->unreadable)))
 		command_word(out, "probe");
 	else if (task == DRBD_TASK_RECONNECT && s->migrating)
 		command_word(out, "shared");

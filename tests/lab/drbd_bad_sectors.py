@@ -335,23 +335,33 @@ def second_faults(new_site: Any) -> None:
         part(pair)
 
 
-@case("drbd repairs a volume whose resync is still paused for a bad sector", lasts=100)
-def repair_during_the_pause(new_site: Any) -> None:
+def differ_and_pause(pair: DegradedPair) -> None:
     """Only a race between two returning disks leads to this state, so the test writes the host's note itself."""
+    pair.put("b", 5, "damaged", pair.backing("b"))
+    pair.site.refused("a", f"drbd verify {pair.volume}", "1 different")
+    pair.sh("a", f"drbdadm pause-sync {pair.name}; echo {BAD * BLOCK} >/var/lib/drbd/{pair.name}.paused")
+
+
+def repair_from_a(pair: DegradedPair) -> None:
+    pair.essaim(f"drbd verify {pair.volume} --repair --keep a")
+    pair.healthy()
+    pair.expect_block(5, "kept")
+
+
+@case("drbd repairs a volume whose resync is still paused for a bad sector", lasts=120)
+def repair_during_the_pause(new_site: Any) -> None:
     pair = DegradedPair(new_site)
     pair.create("mirror/paused", "4M")
     start_guest(pair, "a")
     pair.put("a", 5, "kept")
-    pair.put("b", 5, "damaged", pair.backing("b"))
-    pair.site.refused("a", "drbd verify mirror/paused", "1 different")
+    differ_and_pause(pair)
     stop_daemon(pair, "a")
-    pair.sh("a", f"drbdadm pause-sync {pair.name}; echo {BAD * BLOCK} >/var/lib/drbd/{pair.name}.paused")
     with pair.bad_block("a", BAD):
         pair.site.start_daemon("a")
         wait_for(lambda: "of this copy cannot be read" in pair.sh("a", f"cat {LOG}"), "the probe fails", step=1)
-    pair.essaim("drbd verify mirror/paused --repair --keep a")
-    pair.healthy()
-    pair.expect_block(5, "kept")
+    repair_from_a(pair)
+    differ_and_pause(pair)  # This time the daemon does not know of the note.
+    repair_from_a(pair)
 
 
 @case("drbd fails the read of a bad sector that it meets before the peer's failed disk is marked", lasts=90)

@@ -112,6 +112,36 @@ static void an_operation_does_not_keep_a_resync_paused(void **state)
 	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), -1);
 }
 
+static void an_operation_does_not_hasten_the_probe_of_a_disconnected_copy(void **state)
+{
+	set_connected(false);
+	progress.unreadable = true;
+	drbd_next_task(&situation, &progress);
+	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now++);
+	situation.locked = true;
+	drbd_next_task(&situation, &progress);
+	situation.locked = false;
+	assert_in_range(seconds_until(DRBD_TASK_RECONNECT), 60, 600);
+}
+
+static void each_pause_of_a_resync_is_probed_once(void **state)
+{
+	for (int obstacle = 0; obstacle < 3; obstacle++) {
+		set_up(state);
+		situation.flow.resyncing = false;
+		situation.being_replaced = obstacle == 1;
+		situation.locked = obstacle == 2;
+		progress.brought_up = obstacle != 2;
+		for (int pause = 0; pause < 2; pause++) {
+			situation.local.resync_paused = false;
+			assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), -1);
+			situation.local.resync_paused = true;
+			assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), 0);
+			assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), -1);
+		}
+	}
+}
+
 static void a_copy_with_a_bad_sector_is_proven_current_by_a_live_report(void **state)
 {
 	for (int obstacle = 0; obstacle < 6; obstacle++) {
@@ -330,6 +360,9 @@ int main(void)
 	    cmocka_unit_test_setup(a_bad_sector_of_the_peer_keeps_the_older_disk_detached, set_up),
 	    cmocka_unit_test_setup(a_bad_sector_is_probed_rarely_but_delays_no_connection, set_up),
 	    cmocka_unit_test_setup(an_operation_does_not_keep_a_resync_paused, set_up),
+	    cmocka_unit_test_setup(an_operation_does_not_hasten_the_probe_of_a_disconnected_copy,
+	                           set_up),
+	    cmocka_unit_test_setup(each_pause_of_a_resync_is_probed_once, set_up),
 	    cmocka_unit_test_setup(each_failed_resync_to_the_primary_is_followed_by_an_announcement,
 	                           set_up),
 	    cmocka_unit_test_setup(
