@@ -1,4 +1,5 @@
 """A write that failed on the only copy. DRBD 8.4 loses it for good if it connects before that disk is in use again."""
+import time
 from typing import Any, Callable
 
 from case import case
@@ -6,6 +7,8 @@ from drbd_fencing import Pair, freeze, per_disk, stop_daemon
 from drbd_healing import (await_equal_copies, await_notes_removed, break_disk, found, repair_disk, start_guest,
                           stop_guest)
 from site_of import expect, wait_for
+
+REQUEST_TIMEOUT_S = 42  # DRBD's defaults of ko-count and timeout. Its timer can fire up to one period late.
 
 
 def fail_write(pair: Pair, word: str) -> None:
@@ -92,6 +95,28 @@ def link_breaks_without_disks(new_site: Callable[..., Any]) -> None:
             repair_disk(pair, host)
         expect_healed(pair, order)
     stop_guest(pair, "b")
+
+
+@case("drbd last copy: I/O waits for minutes while the connected hosts have no disk", lasts=250)
+def long_wait_without_disks(new_site: Callable[..., Any]) -> None:
+    """If DRBD gave up on the peer, it would connect again at once and fail the requests."""
+    pair = per_disk(Pair(new_site))
+    start_guest(pair, "b")
+    break_disk(pair, "b")
+    pair.write("b", "remote")
+    pair.await_outdated("b")
+    break_disk(pair, "a")
+    pair.sh("b", f"setsid sh -c 'dd if={pair.device} of=/dev/null bs=4096 skip=9 count=1 iflag=direct "
+                 "&& touch /run/read' </dev/null >/dev/null 2>&1 &")
+    pair.await_state("b", suspended="no-data")
+    pair.begin_write("b", "waited")
+    time.sleep(2 * REQUEST_TIMEOUT_S + 10)
+    expect(pair.state("b", pair.name)["suspended"] == "no-data", "the I/O still waits")
+    repair_disk(pair, "a")
+    pair.await_write("b")
+    wait_for(lambda: pair.site["b"].try_("test -e /run/read")[0] == 0, "the read completes")
+    repair_disk(pair, "b")
+    expect_healed(pair, "waited")
 
 
 def start_before_the_disk(pair: Pair) -> None:
