@@ -63,7 +63,8 @@ def before_the_disk_fails(pair: Pair) -> None:
     """The write of `sync` itself finds the failure."""
     write_alone(pair)
     pair.sh("b", "echo 0 >/proc/sys/vm/dirty_writeback_centisecs")
-    pair.sh("b", f"echo cached | dd of={pair.device} bs=4096 conv=sync")
+    # LVM's scans read the first blocks with direct I/O, which would write them back too early.
+    pair.sh("b", f"echo cached | dd of={pair.device} bs=4096 seek=100 conv=sync")
     break_disk(pair, "b")
     begin_sync(pair)
     pair.await_state("b", disk="Diskless", suspended="no-data")
