@@ -302,6 +302,13 @@ static bool waits_for_a_disk(const struct drbd_situation *s)
 	return peer_lacks_data && s->may_request;
 }
 
+/* That Primary stays away too, but its daemon may be busy with the resource. */
+static bool peer_waits_for_a_disk(const struct drbd_situation *s)
+{
+	return s->row->kind == DRBD_PER_DISK && s->local.diskless && s->may_request &&
+	       s->peer.primary && s->peer.suspended && s->peer.diskless;
+}
+
 /*
  * If the peer finds a split brain when a disk is attached, DRBD 8.4 sends no reply. The disk then
  * stays in Negotiating, where a Primary accepts no requests.
@@ -356,13 +363,15 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 		return may_thaw(s) ? DRBD_TASK_THAW : DRBD_TASK_NONE;
 	if (s->row->disconnected)
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
-	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
+	/* A Primary that alone is marked could neither go on by itself nor connect again. */
+	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK &&
+	    (self_outdated(s) || !peer_outdated(s)))
 		return DRBD_TASK_THAW_PEER;
 	if (has_paused_resync(s, p))
 		return DRBD_TASK_RECONNECT;
 	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now) &&
 	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p) &&
-	           !peer_may_have_old_guest(s) && !waits_for_a_disk(s);
+	           !peer_may_have_old_guest(s) && !waits_for_a_disk(s) && !peer_waits_for_a_disk(s);
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
 }
 

@@ -165,14 +165,16 @@ static int thaw(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
-/* The reason is at note_hanging_peer() in actions/drbd/drbd_tasks.c. */
+/*
+ * The reason is at note_hanging_peer() in actions/drbd/drbd_tasks.c. The daemon connects again
+ * later: the Primary's disk may have failed once more, which DRBD tells this host only afterwards.
+ */
 static int thaw_peer(const struct resource *resource, char **arguments)
 {
 	struct drbd_local local = resource_lock(resource);
 	if (local.primary || !local.peer_primary || !local.peer_up_to_date || module_version() != 8)
 		return DRBD_EXIT_DONE;
 	run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
-	resource_connect(resource, false);
 	return DRBD_EXIT_DONE;
 }
 

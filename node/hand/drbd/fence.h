@@ -25,7 +25,7 @@
  *     thaw              restarts I/O that waits for data which is within reach again
  *     thaw damaged      the same, but fails the reads of a bad sector on the other host
  *     announce          sends this copy's generation to a Primary that has no disk
- *     thaw-peer         the same for the other host, after that has attached its own disk
+ *     thaw-peer         disconnects, which restarts the requests of a Primary whose disk is back
  *     attach [UUID]     attaches a detached disk that can be read, if it was that resync's target
  *     attach own-guest  the same during a migration, on the host where the guest executes
  *     attach refused    the same after `cancel-attachment`: a Secondary disconnects first

@@ -160,9 +160,26 @@ static void a_secondary_reconnects_once_after_the_primary_has_waited_for_data(vo
 
 	/* A new daemon has not seen what happened, but it does not interrupt a resync. */
 	assert_true(tasks_tried(s) & BIT(DRBD_TASK_THAW_PEER));
+	struct drbd_row primary_marked = *s.row;
+	primary_marked.copies[1 - s.side].outdated = 1;
+	struct drbd_situation marked = s;
+	marked.row = &primary_marked;
+	assert_false(tasks_tried(marked) & BIT(DRBD_TASK_THAW_PEER));
 	s.local.diskless = false;
 	s.local.receives_resync = true;
 	assert_false(tasks_tried(s) & BIT(DRBD_TASK_THAW_PEER));
+}
+
+static void a_secondary_without_a_disk_stays_away_from_a_waiting_primary(void **state)
+{
+	for (int change = 0; change < 5; change++) {
+		struct drbd_situation s = situation(
+		    (struct drbd_local){.up = true, .standalone = true, .diskless = change != 1});
+		s.peer = (struct drbd_local){
+		    .up = true, .primary = true, .suspended = change != 2, .diskless = change != 3};
+		s.may_request = change != 4;
+		assert_int_equal((tasks_tried(s) & BIT(DRBD_TASK_RECONNECT)) != 0, change != 0);
+	}
 }
 
 static void a_waiting_primary_does_not_connect_while_neither_host_has_a_disk(void **state)
@@ -293,6 +310,7 @@ int main(void)
 	    cmocka_unit_test(waiting_io_fails_only_for_a_machine_that_is_being_stopped),
 	    cmocka_unit_test(a_secondary_reconnects_once_after_the_primary_has_waited_for_data),
 	    cmocka_unit_test(a_waiting_primary_does_not_connect_while_neither_host_has_a_disk),
+	    cmocka_unit_test(a_secondary_without_a_disk_stays_away_from_a_waiting_primary),
 	    cmocka_unit_test(a_returned_disk_resumes_only_if_it_went_on_alone),
 	    cmocka_unit_test(an_attachment_without_a_reply_is_cancelled),
 	    cmocka_unit_test(a_refused_disk_interrupts_the_primary_only_if_it_can_claim),
