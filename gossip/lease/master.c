@@ -379,13 +379,13 @@ void master_on_accepted(struct gossip *g, node_id from, const struct accepted *m
 /*
  * A voter that promised a ballot above ours (it was cut off and tried by itself) can accept nothing of
  * us any more. A plain new ballot above its promise brings it back: we stop acting for as long as
- * P1-P4 take; our own grants do not stand in our way.
+ * P1-P4 take; our own grants do not stand in our way. The same holds for a former voter that is
+ * catching up to vote again: it keeps its promise, and would never accept an entry.
  */
 static void outbid(struct gossip *g, node_id from, const struct reject *m)
 {
 	struct lease *l = &g->lease;
-	if (l->phase != PHASE_MASTER || g->now.boot < l->outbid_at || g->hand_over.offered_to != 0 ||
-	    config_position(&g->durable.config, from) < 0)
+	if (l->phase != PHASE_MASTER || g->now.boot < l->outbid_at || g->hand_over.offered_to != 0)
 		return;
 	core_trace(g, RULE_OUTBID, from, 0, (int64_t)m->promised.counter, 0, 0);
 	l->outbid_at = g->now.boot + 2 * g->durable.config.lease;

@@ -93,6 +93,30 @@ def _(clusters):
     c.wait_whole()
 
 
+@case("a voter that was cut off, stood for election and was replaced becomes a voter again when it is needed")
+def _(clusters):
+    c = new(clusters, 4).start().form()
+    c.essaim(1, "cluster", "set", "voter-patience", "3s")
+    c.wait_out_quarantine()
+    master = wait_for(c.master, "a master")
+    before = voters(c, master)
+    spare = next(n for n in c if n.name not in before)
+    victim = next(n for n in c if n.name in before and n.index != master)
+
+    def elections():
+        with open(victim.log, errors="replace") as log:
+            return log.read().count("rule=CANDIDATE ")
+
+    earlier = elections()
+    c.network.isolate(victim.index)
+    wait_for(lambda: elections() > earlier, "the voter promises a higher ballot to itself")
+    wait_for(lambda: victim.name not in voters(c, master) and spare.name in voters(c, master), "it is replaced", 90)
+    c.network.heal()
+    c.wait_whole()
+    spare.kill()
+    wait_for(lambda: victim.name in voters(c, master), "it votes again", 60)
+
+
 # ---- two machines and a witness ----
 
 WITNESS = 3

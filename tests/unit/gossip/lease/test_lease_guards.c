@@ -315,7 +315,7 @@ static void a_claim_makes_a_master(void **state)
 static void reject_makes_a_master_stand_again_or_stop(void **state)
 {
 	FOR_VARIANTS(
-	    "promised other-ballot not-a-voter too-soon offering slow newer-config same-config")
+	    "promised learner other-ballot not-a-voter too-soon offering slow newer-config same-config")
 	{
 		begin(new_master());
 		struct reject m = {.ballot = g->lease.ballot,
@@ -329,10 +329,15 @@ static void reject_makes_a_master_stand_again_or_stop(void **state)
 		g->lease.outbid_at = a->now.boot + is("too-soon");
 		if (is("offering"))
 			assert_true(hand_over_offer(g, 0));
-		hear(is("not-a-voter") ? 3 : 1,
+		if (is("learner")) {
+			g->voters.training = alone_id(a, 3);
+			master_follow(g);
+			g->lease.followers[1].knows_config = true;
+		}
+		hear(is("not-a-voter learner") ? 3 : 1,
 		     (struct envelope){.kind = MESSAGE_REJECT, .reject = m});
-		assert_only_in("promised newer-config", !alone_acts(a));
-		assert_only_in("promised", g->lease.ballot.counter == 10);
+		assert_only_in("promised learner newer-config", !alone_acts(a));
+		assert_only_in("promised learner", g->lease.ballot.counter == 10);
 		assert_only_in("same-config", !g->lease.followers[1].knows_config);
 	}
 }
