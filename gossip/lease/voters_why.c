@@ -85,11 +85,12 @@ void gossip_voters(const struct gossip *g, const struct now *now, struct voters_
 {
 	struct voter_facts facts;
 	*out = (struct voters_view){0};
-	(void)now; /* as of the last step: reachability changes in steps only */
 	if (!life_member(g))
 		return;
 	voters_facts(g, &facts);
 	out->wanted = voters_size(facts.nodes, facts.witnesses, facts.wish);
+	out->learner = g->voters.training;
+	out->learner_for = out->learner == 0 ? 0 : now->boot - g->voters.training_since;
 	say_wanted(&facts, out->wanted, out->why);
 	say_step(g, &facts, out->wanted, out->why);
 }

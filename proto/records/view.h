@@ -136,6 +136,8 @@ struct setting_view {
 /* Why the voters are as they are, as this node sees it. The voters themselves: status_view.config. */
 struct voters_view {
 	uint32_t wanted;
+	node_id learner; /* on the master: the member that catches up to become a voter, or 0 */
+	duration learner_for;
 	char why[VOTERS_WHY_MAX]; /* one sentence */
 };
 

@@ -41,6 +41,17 @@ static bool same(const struct converge_view *a, const struct converge_view *b, c
 	return false;
 }
 
+static bool learner_is_stuck(const struct converge_view *views, uint32_t count, node_id learner, char *why, size_t size)
+{
+	for (uint32_t i = 0; learner != 0 && i < count; i++) {
+		if (views[i].runs && views[i].may_vote && views[i].self == learner) {
+			snprintf(why, size, "node %u is chosen as a voter, but does not become one", views[i].node);
+			return true;
+		}
+	}
+	return false;
+}
+
 bool converge_agree(const struct converge_view *views, uint32_t count, char *why, size_t size)
 {
 	const struct converge_view *first = first_running(views, count);
@@ -52,7 +63,7 @@ bool converge_agree(const struct converge_view *views, uint32_t count, char *why
 	for (uint32_t i = 0; i < count; i++) {
 		if (!views[i].runs)
 			continue;
-		if (!same(first, &views[i], why, size))
+		if (!same(first, &views[i], why, size) || learner_is_stuck(views, count, views[i].stuck_learner, why, size))
 			return false;
 		master_runs |= views[i].self_master && views[i].self == first->master;
 	}

@@ -3,7 +3,7 @@
  *
  * Agreement: every node knows the same master and epoch, one of them is that master, nobody lacks
  * what another had committed a look ago, nobody finds a member unreachable, and generation, level and settings are one;
- * and whoever has committed the same index has the same rows.
+ * and whoever has committed the same index has the same rows. A member that is able to vote and is chosen as a voter becomes one.
  * Source: TigerBeetle's VOPR, liveness mode.
  */
 #ifndef ESSAIM_CHECK_CONVERGE_H
@@ -22,9 +22,12 @@ struct converge_view {
 	uint64_t generation, settings; /* its number; a hash of what is set */
 	uint64_t rows; /* a hash of all rows, with their versions: one log gives one state, by entries or by a snapshot */
 	uint32_t level;
+	bool may_vote;
+	node_id stuck_learner; /* the member that this master has been trying to make a voter for CONVERGE_LEARNING */
 };
 
 #define CONVERGE_BOUND (30 * SECOND)
+#define CONVERGE_LEARNING (5 * SECOND)
 
 struct converge {
 	instant healed_at; /* NEVER: not yet */

@@ -410,6 +410,12 @@ static void view_of(struct world *w, const struct machine *m, struct converge_vi
 	out->level = status.level;
 	out->settings = hash_settings(m);
 	out->rows = rows_of(m);
+	out->may_vote = status.quarantine_left == 0;
+	if (!status.self_master)
+		return;
+	struct voters_view voters;
+	gossip_voters(m->core, &now, &voters);
+	out->stuck_learner = voters.learner_for > CONVERGE_LEARNING ? voters.learner : 0;
 }
 
 static void look_at_agreement(struct world *w)

@@ -285,6 +285,11 @@ static void each_kind_of_disagreement_is_seen(void **state)
 	views[2].settings = 77;
 	assert_false(agree(views));
 	agreeing(views);
+	views[1].stuck_learner = views[2].self;
+	assert_true(agree(views)); /* A restored member never votes. */
+	views[2].may_vote = true;
+	assert_false(agree(views));
+	agreeing(views);
 	views[1].self_master = false;
 	assert_false(agree(views));
 	agreeing(views);
