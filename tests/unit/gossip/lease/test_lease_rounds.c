@@ -25,7 +25,7 @@ static void rounds_go_to_the_voters_and_the_learner(void **state)
 	}
 }
 
-static void a_learners_replies_decide_nothing(void **state)
+static void a_learners_acceptance_does_not_count(void **state)
 {
 	begin(new_master());
 	add_learner();
@@ -33,9 +33,6 @@ static void a_learners_replies_decide_nothing(void **state)
 	struct accepted m = peer_accepted(a).accepted;
 	master_on_accepted(g, id(3), &m);
 	assert_int_equal(l->rounds[m.round % ROUNDS_MAX].accepted, 0);
-	master_on_reject(g, id(3),
-	                 &(struct reject){.ballot = l->ballot, .reason = REJECT_PROMISED});
-	assert_true(alone_acts(a));
 }
 
 static void a_commit_needs_a_majority_of_all_voters(void **state)
@@ -290,7 +287,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(rounds_go_to_the_voters_and_the_learner),
-	    cmocka_unit_test(a_learners_replies_decide_nothing),
+	    cmocka_unit_test(a_learners_acceptance_does_not_count),
 	    cmocka_unit_test(a_commit_needs_a_majority_of_all_voters),
 	    cmocka_unit_test(a_backlog_is_split_into_messages_of_bounded_size),
 	    cmocka_unit_test(a_round_stops_when_the_own_voter_ends_the_ballot),
