@@ -9,6 +9,7 @@ import struct
 import subprocess
 import sys
 import threading
+import time
 
 import daemon
 import lab
@@ -170,6 +171,16 @@ def _(clusters):
     finally:
         process.terminate()
         process.wait(20)
+
+
+@case("a SIGTERM that reaches a daemon while it exits does not change its exit code")
+def _(clusters):
+    process = new(clusters, 1).start().form()[1].process
+    until = time.monotonic() + 20
+    while process.poll() is None and time.monotonic() < until:
+        process.terminate()
+        time.sleep(0.001)
+    expect(process.poll() == 0, f"the exit code is 0, not {process.poll()}")
 
 
 @case("a terminal that nobody reads does not hold the daemon")
