@@ -314,8 +314,8 @@ static void a_claim_makes_a_master(void **state)
 
 static void reject_makes_a_master_stand_again_or_stop(void **state)
 {
-	FOR_VARIANTS(
-	    "promised learner other-ballot not-a-voter too-soon offering slow newer-config same-config")
+	FOR_VARIANTS("promised learner other-ballot not-a-voter too-soon offering slow "
+	             "newer-config same-config")
 	{
 		begin(new_master());
 		struct reject m = {.ballot = g->lease.ballot,
