@@ -192,7 +192,7 @@ int ceph_error_read(const char *text, int code)
 		if (reports_absence(text, absences[i]))
 			return ENOENT;
 	}
-	return EIO;
+	return code == EBUSY ? EBUSY : EIO;
 }
 
 bool ceph_reports_missing_key(const char *output)

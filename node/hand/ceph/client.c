@@ -309,6 +309,16 @@ int ceph_image_await_unused(const char *source, bool but_exports)
 	}
 }
 
+int ceph_run_when_unused(const struct ceph_command *command)
+{
+	for (time_t end = seconds_now() + DEAD_CLIENT_S;; sleep(1)) {
+		bool last = seconds_now() >= end;
+		int error = ceph_run(command, NULL);
+		if (error != EBUSY || last)
+			return error;
+	}
+}
+
 /* ---- locks ---- */
 
 int ceph_check_blocklisting(const char *source)

@@ -335,8 +335,9 @@ static void remove_image(const char *source)
 	}
 	json_decref(snapshots);
 	error = try_change(&removal);
+	/* A killed removal still counts as a client, and `rbd status` cannot open the image. */
 	if (error != 0 && error != ETIMEDOUT && error != ENOSPC && is_half_removed(source))
-		error = try_change(&removal);
+		error = ceph_run_when_unused(&removal);
 	rbd_check(error);
 }
 

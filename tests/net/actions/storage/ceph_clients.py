@@ -93,11 +93,26 @@ def has_half_removed_image(s: CephSite) -> bool:
     return False
 
 
-def run_with_killed_removals(s: CephSite, count: int, *words: str) -> "subprocess.CompletedProcess[str]":
+def take_lock_from_removal(s: CephSite, header: str) -> None:
+    """Leaves the state of a removal that has opened the image and not yet locked it."""
+    def lockers() -> Any:
+        return s.ceph.ask("rados", "-p", POOL, "lock", "info", header, "rbd_lock")["lockers"]
+
+    wait_for(lockers, "the removal has the lock", 60, 0.1)
+    os.kill(process_with(REMOVAL), signal.SIGSTOP)
+    locker, = lockers()
+    s.ceph.run("rados", "-p", POOL, "lock", "break", header, "rbd_lock", locker["name"],
+               "--lock-cookie", locker["cookie"])
+
+
+def run_with_killed_removals(s: CephSite, count: int, *words: str,
+                             unlock: str = "") -> "subprocess.CompletedProcess[str]":
     killed = [0]
     with concurrent.futures.ThreadPoolExecutor() as threads:
         command = threads.submit(s.c.essaim, 1, "--timeout", "300s", *words, as_json=False, check=False, timeout=320)
         wait_for(lambda: process_with(REMOVAL) and has_half_removed_image(s), "a removal has begun", 120, 0.1)
+        if unlock:
+            take_lock_from_removal(s, unlock)
         for _ in range(count):
             wait_for(lambda: process_with(REMOVAL) not in killed, "a removal runs", 120, 0.05)
             killed.append(process_with(REMOVAL))
@@ -111,7 +126,9 @@ def killed_removals(clusters: list[Any]) -> None:
     s = CephSite(clusters)
     s.do("volume", "create", "pool/first", "4M")
     make_slow_to_remove(s, "first")
-    expect(run_with_killed_removals(s, 1, "volume", "remove", "pool/first").returncode == 0, "it is tried again")
+    header = "rbd_header." + s.ceph.ask("rbd", "info", f"{POOL}/first")["id"]
+    done = run_with_killed_removals(s, 1, "volume", "remove", "pool/first", unlock=header)
+    expect(done.returncode == 0, f"it is tried again: {done}")
     s.expect_empty()
 
     create(s, "web")
@@ -129,6 +146,8 @@ def killed_removals(clusters: list[Any]) -> None:
     done = run_with_killed_removals(s, 2, "volume", "remove", "pool/second")
     rest, = s.ceph.images()
     expect(done.returncode != 0 and f"rbd rm {POOL}/{rest}" in done.stdout + done.stderr, f"it names the rest: {done}")
-    s.ceph.run("rbd", "rm", f"{POOL}/{rest}")
+    removal = ["rbd", "-c", s.ceph.configuration, "rm", f"{POOL}/{rest}"]
+    wait_for(lambda: subprocess.run(removal, capture_output=True, timeout=120, check=False).returncode == 0,
+             "that command succeeds once Ceph has dropped the killed clients", 120, 1)
     s.do("volume", "forget", "pool/second", "--missing")
     s.expect_empty()

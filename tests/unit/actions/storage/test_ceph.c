@@ -66,6 +66,7 @@ static void only_an_answer_of_the_pool_means_absent(void **state)
 	     2, ENOENT},
 	    {"2027-01-04T03:56:58.098+0000 7f2b -1 librbd: error removing a lock: (2) No such\n", 2,
 	     EIO},
+	    {"rbd: error: image still has watchers", 16, EBUSY},
 	    {"", 2, EIO},
 	};
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
