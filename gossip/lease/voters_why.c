@@ -36,15 +36,35 @@ static void say_wanted(const struct voter_facts *facts, uint32_t wanted, char ou
 	add(out, e.text);
 }
 
-static void say_kept(const struct voter_facts *facts, uint32_t wanted, char out[VOTERS_WHY_MAX])
+/* A reachable member that this master does not make a voter for now. 0: there is none. */
+static node_id find_postponed(const struct gossip *g)
+{
+	for (int i = 0; i < VOTERS_MAX; i++) {
+		const struct voter_passed *p = &g->voters.passed[i];
+		if (p->node != 0 && g->now.boot < p->until && voters_stays(g, p->node) &&
+		    config_position(&g->durable.config, p->node) < 0 && member_reachable(g, p->node, false))
+			return p->node;
+	}
+	return 0;
+}
+
+static void say_kept(const struct gossip *g, const struct voter_facts *facts, uint32_t wanted,
+                     char out[VOTERS_WHY_MAX])
 {
 	struct error e;
 	uint32_t silent = count_silent(facts), voters = 0;
 	for (uint32_t i = 0; i < facts->count; i++)
 		voters += facts->list[i].voter;
 	if (voters < wanted) {
-		error_set(&e, 0, "; there %s %u, as no other member is healthy",
-		          voters == 1 ? "is" : "are", voters);
+		node_id postponed = find_postponed(g);
+		const char *verb = voters == 1 ? "is" : "are";
+		if (postponed != 0)
+			error_set(&e, 0,
+			          "; there %s %u, as '%s' did not keep up with the master and is tried again "
+			          "within a minute",
+			          verb, voters, gossip_name(g, postponed));
+		else
+			error_set(&e, 0, "; there %s %u, as no other member is healthy", verb, voters);
 		add(out, e.text);
 	}
 	if (silent > 0) {
@@ -64,7 +84,7 @@ static void say_step(const struct gossip *g, const struct voter_facts *facts, ui
 	name = gossip_name(g, plan.node);
 	switch (plan.move) {
 	case VOTERS_KEEP:
-		say_kept(facts, wanted, out);
+		say_kept(g, facts, wanted, out);
 		return;
 	case VOTERS_ADD:
 		error_set(&e, 0, "; '%s' %s", name,

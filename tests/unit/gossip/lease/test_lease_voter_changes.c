@@ -341,6 +341,21 @@ static void the_explanation_gives_the_wanted_number_and_what_is_missing(void **s
 	assert_string_equal(view.why, "");
 }
 
+static void the_explanation_names_a_reachable_member_that_did_not_catch_up(void **state)
+{
+	FOR_VARIANTS("reachable unreachable")
+	{
+		struct voters_view view;
+		begin(alone_new(3, 2, NULL));
+		g->voters.passed[0] = (struct voter_passed){alone_id(a, 2), g->now.boot + SECOND};
+		if (is("unreachable"))
+			member_set_state(g, member(2), UNREACHABLE);
+		gossip_voters(g, &g->now, &view);
+		assert_only_in("reachable", strstr(view.why, "'c' did not keep up") != NULL);
+		assert_only_in("unreachable", strstr(view.why, "no other member") != NULL);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -361,6 +376,7 @@ int main(void)
 	    cmocka_unit_test(the_profile_is_named_only_when_all_its_times_apply),
 	    cmocka_unit_test(another_configuration_restarts_the_wait_for_longer_leases),
 	    cmocka_unit_test(the_explanation_gives_the_wanted_number_and_what_is_missing),
+	    cmocka_unit_test(the_explanation_names_a_reachable_member_that_did_not_catch_up),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
