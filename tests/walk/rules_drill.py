@@ -9,9 +9,12 @@ from rules_backups import adopt, expire, selected
 
 @rule("drill restore")
 def restore(model: Model, event: Event) -> None:
-    """The guest keeps its UUID, and lacks the excluded disks. A disk that was no volume may get another ID."""
+    """The guest keeps its UUID, and lacks host devices and excluded disks.
+
+    A disk that was no volume may get another ID.
+    """
     backup = deepcopy(selected(model, event, SECOND))
-    guest = replace(backup.guest, node="n1", power="off")
+    guest = replace(backup.guest, node="n1", power="off", devices=frozenset())
     guest.drives = {target: Drive("") if drive.private else drive for target, drive in guest.drives.items()
                     if target in backup.disks or not drive.private}
     disks = {target: replace(disk, volume=GENERATED, path=None,
