@@ -309,13 +309,16 @@ int ceph_image_await_unused(const char *source, bool but_exports)
 	}
 }
 
-int ceph_run_when_unused(const struct ceph_command *command)
+int ceph_run_when_unused(const struct ceph_command *command, bool (*is_needed)(const char *source))
 {
-	for (time_t end = seconds_now() + DEAD_CLIENT_S;; sleep(1)) {
+	for (time_t end = seconds_now() + DEAD_CLIENT_S;;) {
 		bool last = seconds_now() >= end;
 		int error = ceph_run(command, NULL);
 		if (error != EBUSY || last)
 			return error;
+		sleep(1);
+		if (!is_needed(command->source))
+			return EXPLAIN(EBUSY, "another program has changed '%s'", command->source);
 	}
 }
 

@@ -65,8 +65,11 @@ int ceph_image_size(const char *source, uint64_t *out);
  * `but_exports`, this host's exports do not count.
  */
 int ceph_image_await_unused(const char *source, bool but_exports);
-/* Repeats a command that fails with EBUSY, for as long as Ceph could keep a dead client. */
-int ceph_run_when_unused(const struct ceph_command *command);
+/*
+ * Repeats a command that fails with EBUSY, for as long as Ceph could keep a dead client and
+ * `is_needed` holds.
+ */
+int ceph_run_when_unused(const struct ceph_command *command, bool (*is_needed)(const char *source));
 
 /* EACCES: the key may not blocklist a client, as it must to take a dead one's lock. Else 0. */
 int ceph_check_blocklisting(const char *source);

@@ -337,7 +337,7 @@ static void remove_image(const char *source)
 	error = try_change(&removal);
 	/* A killed removal still counts as a client, and `rbd status` cannot open the image. */
 	if (error != 0 && error != ETIMEDOUT && error != ENOSPC && is_half_removed(source))
-		error = ceph_run_when_unused(&removal);
+		error = ceph_run_when_unused(&removal, is_half_removed);
 	rbd_check(error);
 }
 
