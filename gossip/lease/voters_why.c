@@ -88,7 +88,8 @@ static void say_step(const struct gossip *g, const struct voter_facts *facts, ui
 		return;
 	case VOTERS_ADD:
 		error_set(&e, 0, "; '%s' %s", name,
-		          g->voters.training == plan.node ? "is catching up with the ledger first" : "becomes a voter next");
+		          g->voters.training == plan.node ? "is catching up with the ledger first"
+		                                          : "does not vote until the master sees it catch up with the ledger");
 		break;
 	case VOTERS_DROP:
 		error_set(&e, 0, "; '%s' loses its vote next", name);

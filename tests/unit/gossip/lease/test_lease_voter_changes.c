@@ -322,7 +322,9 @@ static void the_explanation_gives_the_wanted_number_and_what_is_missing(void **s
 	     "3 members make 3 voters; there are 2, as no other member is healthy"},
 	    {3, 3, 2, "auto", false,
 	     "3 members make 3 voters; 1 of them unreachable and not yet replaced"},
-	    {3, 2, 3, "auto", false, "3 members make 3 voters; 'c' becomes a voter next"},
+	    {3, 2, 3, "auto", false,
+	     "3 members make 3 voters; 'c' does not vote until the master sees it catch up with "
+	     "the ledger"},
 	    {3, 2, 3, "auto", true,
 	     "3 members make 3 voters; 'c' is catching up with the ledger first"},
 	};
