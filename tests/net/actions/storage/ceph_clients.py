@@ -136,7 +136,7 @@ def killed_removals(clusters: list[Any]) -> None:
     snapshot, = set(s.ceph.images()) - {"web"}
     make_slow_to_remove(s, snapshot)
     if run_with_killed_removals(s, 2, "vm", "remove-snapshot", "web", "good").returncode != 0:
-        s.do("vm", "remove-snapshot", "web", "good")
+        wait_for(lambda: not s.c.essaim(1, "vm", "history", "web")["states"], "the master deletes the remains", 240, 2)
     delete(s, "web")
     s.expect_empty()
     expect(b"rbd_data" not in s.ceph.run("rados", "-p", POOL, "ls"), "no data is left")
