@@ -23,7 +23,7 @@ OUTCOMES = {
     "crashed": ("vm start", "vm start", "vm start", "vm start", "running", "off", "off"),
     "saved": ("vm start", "vm start", "vm start", "vm start", "running", "saved", "saved"),
 }
-WAYS = {"off": ("destroy",), "paused": ("suspend",), "saved": ("managedsave", "--paused")}
+WAYS = {"off": "destroy", "paused": "suspend"}
 KEYS = {"pmsuspended": b"s", "crashed": b"c"}
 
 
@@ -59,8 +59,11 @@ class Guest:
             os.write(terminal, KEYS[state])
             self.becomes(state)
             os.close(terminal)
+        elif state != now and state == "saved":
+            self.s.h[self.node].save("web", paused=True)
+            self.becomes(state)
         elif state != now and state in WAYS:
-            self.s.h[self.node].virsh(*WAYS[state], "web")
+            self.s.h[self.node].virsh(WAYS[state], "web")
             self.becomes(state)
 
     def obeys(self, state: str, words: tuple[str, ...], outcome: str) -> None:

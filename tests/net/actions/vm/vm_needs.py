@@ -202,7 +202,7 @@ def refused_moves(clusters):
     refused_both_ways(h, "vm", "start", "m", "--on", "n2", "--shutdown", says=advice)
     expect(h[1].virsh("domid", "m").stdout == run, "the guest was not disturbed")
     h[1].virsh("snapshot-delete", "m", "before", "--metadata")
-    h[1].virsh("managedsave", "m")
+    h[1].save("m")
     wait_for(lambda: all(row_of(h, node, "m")["saved"] for node in (1, 2)), "it is listed as saved")
     refused_both_ways(h, "vm", "start", "m", "--on", "n2", says=["virsh managedsave-remove m"])
 

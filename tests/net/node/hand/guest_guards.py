@@ -116,7 +116,7 @@ def virtual_machines(clusters: list[Any]) -> None:
     guests.expect_refusal("outside of essaim", "yield")
     guests.expect_refusal("outside of essaim", "discard", "paused")
     guests("import", WEB, "n1", given=arrival, refusal="earlier copy")
-    host.virsh("managedsave", WEB)
+    host.save(WEB)
     guests.expect_refusal("managedsave-remove", "undefine")
     guests("import", WEB, "n1", given=arrival, refusal="earlier copy")
     host.virsh("managedsave-remove", WEB)
@@ -220,8 +220,9 @@ def failing_libvirt(clusters: list[Any]) -> None:
 
     subprocess.run(["qemu-img", "create", "-qf", "qcow2", ROOT / "image", "1M"], check=True)  # for the checkpoint
     guests("define", OTHER, given=guests.xml(ROOT / "image", OTHER).replace("'raw'", "'qcow2'"))
-    for command in ("start", "checkpoint-create-as", "managedsave"):
+    for command in ("start", "checkpoint-create-as"):
         host.virsh(command, OTHER)
+    host.save(OTHER)
     guests.expect_use(FREE, "")
     for function in ("virDomainGetXMLDesc", "virDomainListAllSnapshots", "virDomainSnapshotGetXMLDesc",
                      "virDomainListAllCheckpoints", "virDomainHasManagedSaveImage", "virDomainManagedSaveGetXMLDesc",

@@ -86,7 +86,7 @@ def clone(clusters: list[Any]) -> None:
     expect(values(xml(s, "twin"), "devices/serial", "type") == ["file", "pty"], "and not the source's TCP port")
     run(s, "vm", "clone", "old", "shared", "--storage", "vms")
     run(s, "vm", "start", "shared")
-    s.h[1].virsh("managedsave", "shared")
+    s.h[1].save("shared")
     refused(s, "vm", "clone", "shared", "saved", says="its memory is saved")
 
     run(s, "vm", "stop", "copy")

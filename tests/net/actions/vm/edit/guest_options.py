@@ -141,7 +141,7 @@ def addresses(clusters: list[Any]) -> None:
     run(s, "vm", "detach", "new", values(xml(s, "new"), "devices/interface/mac", "address")[0])
     run(s, "vm", "attach", "new", "--bridge", "br0", "--model", "e1000")
     expect(first_card(s, "new") == (2, 0), "the bridge for an older card has not taken the port before the other card")
-    s.h[1].virsh("managedsave", "new")
+    s.h[1].save("new")
     s.h.become(3, "new", {"n1": "off"})
     expect("started again" in run(s, "vm", "set", "new", "--os", "windows"), "a saved guest keeps its hardware")
     expect(xml(s, "new").findtext("genid"), "Windows gets a generation ID")

@@ -123,7 +123,7 @@ def machine_would_lose(clusters: list[Any]) -> None:
     h[1].virsh("snapshot-delete", "history", "before")
     h[1].virsh("checkpoint-create-as", "history", "monday")
     obey(s, "history", "checkpoint 'monday'")
-    h[1].virsh("managedsave", "history")
+    h[1].save("history")
     obey(s, "history", "saved memory")
     moves(s, "history")
 
