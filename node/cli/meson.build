@@ -35,6 +35,7 @@ cli_sources = files(
   'local/extract.c',
   'local/output_file.c',
   'local/password.c',
+  'local/signal_cleanup.c',
   'prepare.c',
   'terminal/reasons.c',
   'recover.c',

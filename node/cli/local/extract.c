@@ -1,7 +1,6 @@
 #include "node/cli/local/extract.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,20 +21,6 @@ struct download {
 };
 
 static struct output_file file;
-
-static void remove_draft(int number)
-{
-	unlink(file.draft_path);
-	signal(number, SIG_DFL);
-	raise(number);
-}
-
-/* Under nohup, SIGHUP must stay ignored. */
-static void remove_draft_on(int number)
-{
-	if (signal(number, remove_draft) == SIG_IGN)
-		signal(number, SIG_IGN);
-}
 
 /* In a file, zeros become a hole. Their last byte is written, so that the file has its size. */
 static bool write_part(FILE *to, const uint8_t *data, size_t size)
@@ -99,9 +84,6 @@ static const char *open_draft(const char *name, bool is_final)
 {
 	if (is_final && exists(name))
 		return strerror(EEXIST);
-	remove_draft_on(SIGINT);
-	remove_draft_on(SIGTERM);
-	remove_draft_on(SIGHUP);
 	return output_open_new(&file, name);
 }
 

@@ -11,6 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/cli/local/signal_cleanup.h"
+
 #define START_BYTES (4 << 20)
 #define PIECE (256 * 1024)
 
@@ -51,9 +53,7 @@ static bool copy(int from, int to, size_t limit)
 
 [[noreturn]] static void feed(int fd, pid_t parent)
 {
-	signal(SIGTERM, end_child);
-	signal(SIGINT, end_child);
-	signal(SIGHUP, end_child);
+	signal(SIGTERM, end_child); /* even if the parent ignores it */
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	int line = getppid() == parent ? open(rest, O_WRONLY | O_CLOEXEC) : -1;
 	unlink(rest);
@@ -66,13 +66,21 @@ static bool copy(int from, int to, size_t limit)
 	_exit(0);
 }
 
-bool import_pipe_open(int fd, struct import_pipe *out)
+static bool make_folder(void)
 {
+	signal_cleanup_hold();
 	snprintf(folder, sizeof folder, FOLDER);
-	if (mkdtemp(folder) == NULL)
-		return false;
+	bool made = mkdtemp(folder) != NULL;
 	snprintf(start, sizeof start, "%s/pipe", folder);
 	snprintf(rest, sizeof rest, "%s.rest", start);
+	signal_cleanup_set(made ? remove_files : NULL);
+	return made;
+}
+
+bool import_pipe_open(int fd, struct import_pipe *out)
+{
+	if (!make_folder())
+		return false;
 	snprintf(out->file, sizeof out->file, "%s", start);
 	int file = open(start, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	bool ready = file >= 0 && copy(fd, file, START_BYTES) && mkfifo(rest, 0600) == 0;

@@ -8,6 +8,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/cli/local/signal_cleanup.h"
+
+static const struct output_file *open_file;
+
+static void remove_draft(void)
+{
+	if (open_file != NULL && open_file->draft_path[0] != '\0')
+		unlink(open_file->draft_path);
+}
+
 static FILE *stream_of(int fd, const char *mode)
 {
 	FILE *stream = fd < 0 ? NULL : fdopen(fd, mode);
@@ -33,11 +43,14 @@ static const char *draft_beside(struct output_file *file, const char *path)
 	char draft[PATH_MAX];
 	if (snprintf(draft, sizeof draft, "%s.XXXXXX", path) >= (int)sizeof draft)
 		return strerror(ENAMETOOLONG);
+	signal_cleanup_hold();
 	int fd = mkstemp(draft);
-	if (fd < 0)
-		return strerror(errno);
-	memcpy(file->path, path, strlen(path) + 1);
-	memcpy(file->draft_path, draft, strlen(draft) + 1);
+	if (fd >= 0) {
+		memcpy(file->path, path, strlen(path) + 1);
+		memcpy(file->draft_path, draft, strlen(draft) + 1);
+		open_file = file;
+	}
+	signal_cleanup_set(remove_draft);
 	file->draft = stream_of(fd, "w");
 	return file->draft != NULL ? NULL : strerror(errno);
 }
@@ -126,6 +139,6 @@ void output_close(struct output_file *file)
 		fclose(file->draft);
 	if (file->stream != NULL && file->stream != stdout)
 		fclose(file->stream);
-	if (file->draft_path[0] != '\0')
-		unlink(file->draft_path);
+	remove_draft();
+	open_file = NULL;
 }

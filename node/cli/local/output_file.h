@@ -4,6 +4,7 @@
  *
  * A regular file is replaced atomically and gets mode 0600. A symbolic link is followed and stays.
  * "-", pipes and character devices are written into. Block devices and dangling links are refused.
+ * A signal that ends the command removes the draft. Only one file may be open at a time.
  */
 #ifndef ESSAIM_CLI_OUTPUT_FILE_H
 #define ESSAIM_CLI_OUTPUT_FILE_H

@@ -1,6 +1,7 @@
 """`vm import`: machines from the files of Proxmox and VMware."""
 import hashlib
 import json
+import os
 import signal
 import subprocess
 import time
@@ -298,8 +299,17 @@ def interrupted(clusters: list[Any]) -> None:
         client.wait(60)
         leaves_nothing(s)
         wait_for(lambda: all(s.observed(node, "local") for node in (1, 2, 3)), "the storages are checked")
-    code, said = piped(s, whole, "--name", "half")
-    expect(code == 0 and data_of(s, "half") == [data], said)
+    before = signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    client = start_piped(s, "--name", "half")
+    signal.signal(signal.SIGHUP, before)
+    assert client.stdin is not None
+    client.stdin.write(whole[:12 * MIB])
+    client.stdin.flush()
+    feeder = int(Path(f"/proc/{client.pid}/task/{client.pid}/children").read_text())
+    for pid in (client.pid, feeder):
+        os.kill(pid, signal.SIGHUP)
+    said = client.communicate(whole[12 * MIB:], 200)[0].decode()
+    expect(client.returncode == 0 and data_of(s, "half") == [data], f"under nohup it survives a hang-up: {said}")
 
 
 @case("import: that of a file is completed after its host has died twice during the copy", lasts=40)
