@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -205,25 +206,41 @@ void body_stop(struct body *b)
 	body_step(b, &(struct input){.kind = INPUT_STOP});
 }
 
-static void on_stop_signal(evutil_socket_t signal, short what, void *context)
+static void on_signal(evutil_socket_t fd, short what, void *context)
 {
-	body_stop(context);
-}
-
-/* There is nothing to reopen: the log goes to stderr, the config is read once. */
-static void on_hangup_signal(evutil_socket_t signal, short what, void *context)
-{
-	journal_say(LEVEL_info, "SIGHUP has no effect: start essaimd again to read the config anew");
+	struct signalfd_siginfo info;
+	if (read(fd, &info, sizeof info) != sizeof info)
+		return;
+	if (info.ssi_signo == SIGHUP) /* There is nothing to reopen: the log goes to stderr, the config is read once. */
+		journal_say(LEVEL_info, "SIGHUP has no effect: start essaimd again to read the config anew");
+	else
+		body_stop(context);
 }
 
 /* ---- life ---- */
 
+/*
+ * The signal stays blocked until the process exits. One that arrives between two event loops
+ * therefore waits for the next, and one that arrives after the last does not replace the exit code.
+ */
+static struct event *watch_signal(struct body *b, int number)
+{
+	sigset_t set;
+	sigemptyset(&set);
+	sigaddset(&set, number);
+	pthread_sigmask(SIG_BLOCK, &set, NULL);
+	int fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+	struct event *event = fd < 0 ? NULL : event_new(b->base, fd, EV_READ | EV_PERSIST, on_signal, b);
+	if (event == NULL && fd >= 0)
+		close(fd);
+	return event;
+}
+
 static bool add_signals(struct body *b)
 {
-	b->signals[0] = evsignal_new(b->base, SIGTERM, on_stop_signal, b);
-	b->signals[1] = evsignal_new(b->base, SIGINT, on_stop_signal, b);
-	b->signals[2] = evsignal_new(b->base, SIGHUP, on_hangup_signal, b);
+	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
 	for (int i = 0; i < 3; i++) {
+		b->signals[i] = watch_signal(b, numbers[i]);
 		if (b->signals[i] == NULL || event_add(b->signals[i], NULL) < 0)
 			return false;
 	}
@@ -313,8 +330,11 @@ void loop_close(struct body *b)
 {
 	companion_stop(b->companion);
 	for (int i = 0; i < 3; i++) {
-		if (b->signals[i] != NULL)
-			event_free(b->signals[i]);
+		if (b->signals[i] == NULL)
+			continue;
+		int fd = event_get_fd(b->signals[i]);
+		event_free(b->signals[i]);
+		close(fd);
 	}
 	if (b->timer != NULL)
 		event_free(b->timer);

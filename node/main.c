@@ -177,17 +177,6 @@ static void raise_descriptor_limit(void)
 	setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-/* Closing the event loop restores the signals' default action, which would replace the exit code. */
-static void block_signals_until_exit(void)
-{
-	sigset_t handled;
-	sigemptyset(&handled);
-	sigaddset(&handled, SIGTERM);
-	sigaddset(&handled, SIGINT);
-	sigaddset(&handled, SIGHUP);
-	pthread_sigmask(SIG_BLOCK, &handled, NULL);
-}
-
 static int run(const struct node_config *config)
 {
 	static struct body body;
@@ -208,8 +197,6 @@ static int run(const struct node_config *config)
 			status = body_run(&body, &error);
 		if (status < 0)
 			journal_say(LEVEL_error, "%s", error.text);
-		if (status != 0 || !body.again)
-			block_signals_until_exit();
 		body_close(&body);
 	} while (status == 0 && body.again);
 	return status < 0 ? EXIT_FAILED : EXIT_DONE;
