@@ -10,6 +10,7 @@
 
 #include "actions/import/comparison.h"
 #include "actions/vm/definition/xml_walk.h"
+#include "node/hand/import/ceph_conf.h"
 #include "node/hand/import/guest.h"
 #include "proto/text/text.h"
 
@@ -35,9 +36,18 @@ static void check_comparison(const char *text)
 	json_decref(read);
 }
 
+static void check_ceph_conf(const uint8_t *data, size_t size)
+{
+	char *line = strndup((const char *)data, size);
+	const char *monitors = line != NULL ? ceph_conf_monitors(line) : NULL;
+	assert(monitors == NULL || strpbrk(monitors, "#;\"'\n") == NULL);
+	free(line);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct reader r;
+	check_ceph_conf(data, size);
 	reader_begin(&r);
 	check_comparison(size > 0 ? reader_copy(&r, (const char *)data, size) : "");
 	json_decref(read_manifest_sums(&r, (struct bytes){data, size}));

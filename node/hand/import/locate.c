@@ -10,6 +10,7 @@
 
 #include "actions/engine/verb.h"
 #include "node/hand/ceph/client.h"
+#include "node/hand/import/ceph_conf.h"
 #include "node/hand/import/import.h"
 #include "node/hand/volume/volume.h"
 #include "proto/text/shell.h"
@@ -27,20 +28,16 @@ static bool is_file(const char *path)
 /* A storage without `monhost` is on Proxmox's own Ceph, whose ceph.conf lies beside storage.cfg. */
 static void note_own_ceph(json_t *storages, const char *storage_cfg)
 {
-	char path[PATH_MAX], line[1024];
+	char path[PATH_MAX], *line = NULL;
 	say(path, sizeof path, "%.*sceph.conf", (int)(base_name(storage_cfg) - storage_cfg),
 	    storage_cfg);
 	struct stat file;
 	FILE *in = stat(path, &file) == 0 && S_ISREG(file.st_mode) ? fopen(path, "re") : NULL;
 	if (in == NULL)
 		return;
-	for (int start; fgets(line, sizeof line, in) != NULL;) {
-		start = 0;
-		line[strcspn(line, "#\r\n")] = '\0';
-		sscanf(line, " mon%*[ _]host = %n", &start);
-		if (start > 0)
-			put_text(storages, "monhost", line + start);
-	}
+	for (size_t capacity = 0; getline(&line, &capacity, in) >= 0;)
+		put_text(storages, "monhost", ceph_conf_monitors(line));
+	free(line);
 	fclose(in);
 }
 

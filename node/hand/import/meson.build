@@ -1,5 +1,6 @@
 # The readers do no I/O, and are also linked into their tests.
 reader_sources = files(
+  'ceph_conf.c',
   'configuration.c',
   'containers.c',
   'definition.c',

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "node/hand/import/binary_formats.h"
+#include "node/hand/import/ceph_conf.h"
 #include "node/hand/import/guest.h"
 #include "node/hand/virt/edit/guest_xml.h"
 #include "proto/text/text.h"
@@ -293,6 +294,24 @@ static void images_that_name_other_files_are_refused(void **state)
 	}
 }
 
+static void ceph_conf_comments_name_no_monitor(void **state)
+{
+	char line[64];
+	for (const char *const *text =
+	         TEXTS("\t mon_host = a b\r\n", "mon host=a b;c", "mon_host = a b# c",
+	               "mon_host = \"a b\" ; c", "mon_host = 'a b'");
+	     *text != NULL; text++) {
+		snprintf(line, sizeof line, "%s", *text);
+		assert_string_equal(ceph_conf_monitors(line), "a b");
+	}
+	for (const char *const *text =
+	         TEXTS("", "; mon_host = a", "#mon_host = a", "mon_host_override = a", "mon_host");
+	     *text != NULL; text++) {
+		snprintf(line, sizeof line, "%s", *text);
+		assert_null(ceph_conf_monitors(line));
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -306,6 +325,7 @@ int main(int argc, char **argv)
 	    cmocka_unit_test(windows_files_give_the_same_guest),
 	    cmocka_unit_test(bad_configurations_are_refused_with_the_cause),
 	    cmocka_unit_test(images_that_name_other_files_are_refused),
+	    cmocka_unit_test(ceph_conf_comments_name_no_monitor),
 	};
 	folder = argc > 1 ? argv[1] : ".";
 	return cmocka_run_group_tests(tests, NULL, NULL);
