@@ -38,10 +38,13 @@ static void check_comparison(const char *text)
 
 static void check_ceph_conf(const uint8_t *data, size_t size)
 {
-	char *line = strndup((const char *)data, size);
-	const char *monitors = line != NULL ? ceph_conf_monitors(line) : NULL;
+	FILE *in = size > 0 ? fmemopen((void *)data, size, "r") : NULL;
+	if (in == NULL)
+		return;
+	char *monitors = ceph_conf_monitors(in);
 	assert(monitors == NULL || strpbrk(monitors, "#;\"'\n") == NULL);
-	free(line);
+	free(monitors);
+	fclose(in);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -4,7 +4,9 @@
 #ifndef ESSAIM_IMPORT_CEPH_CONF_H
 #define ESSAIM_IMPORT_CEPH_CONF_H
 
-/* The value if the line sets mon_host, without quotes or a comment; else NULL. Shortens `line`. */
-const char *ceph_conf_monitors(char *line);
+#include <stdio.h>
+
+/* The mon_host that applies to client.admin, as Proxmox connects, or NULL. The caller frees it. */
+char *ceph_conf_monitors(FILE *in);
 
 #endif

@@ -28,16 +28,16 @@ static bool is_file(const char *path)
 /* A storage without `monhost` is on Proxmox's own Ceph, whose ceph.conf lies beside storage.cfg. */
 static void note_own_ceph(json_t *storages, const char *storage_cfg)
 {
-	char path[PATH_MAX], *line = NULL;
+	char path[PATH_MAX];
 	say(path, sizeof path, "%.*sceph.conf", (int)(base_name(storage_cfg) - storage_cfg),
 	    storage_cfg);
 	struct stat file;
 	FILE *in = stat(path, &file) == 0 && S_ISREG(file.st_mode) ? fopen(path, "re") : NULL;
 	if (in == NULL)
 		return;
-	for (size_t capacity = 0; getline(&line, &capacity, in) >= 0;)
-		put_text(storages, "monhost", ceph_conf_monitors(line));
-	free(line);
+	char *monitors = ceph_conf_monitors(in);
+	put_text(storages, "monhost", monitors);
+	free(monitors);
 	fclose(in);
 }
 

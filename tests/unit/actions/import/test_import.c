@@ -294,22 +294,27 @@ static void images_that_name_other_files_are_refused(void **state)
 	}
 }
 
-static void ceph_conf_comments_name_no_monitor(void **state)
+static void expect_monitors(const char *text, const char *expected)
 {
-	char line[64];
-	for (const char *const *text =
-	         TEXTS("\t mon_host = a b\r\n", "mon host=a b;c", "mon_host = a b# c",
-	               "mon_host = \"a b\" ; c", "mon_host = 'a b'");
-	     *text != NULL; text++) {
-		snprintf(line, sizeof line, "%s", *text);
-		assert_string_equal(ceph_conf_monitors(line), "a b");
-	}
-	for (const char *const *text =
-	         TEXTS("", "; mon_host = a", "#mon_host = a", "mon_host_override = a", "mon_host");
-	     *text != NULL; text++) {
-		snprintf(line, sizeof line, "%s", *text);
-		assert_null(ceph_conf_monitors(line));
-	}
+	FILE *in = fmemopen((void *)text, strlen(text), "r");
+	char *monitors = ceph_conf_monitors(in);
+	assert_string_equal(monitors != NULL ? monitors : "none", expected);
+	free(monitors);
+	fclose(in);
+}
+
+static void ceph_conf_gives_the_monitors_of_the_admin(void **state)
+{
+	expect_monitors("[global]\r\n\t mon_host = a b\r\n", "a b");
+	expect_monitors("mon host=a b;z", "a b");
+	expect_monitors("mon_host = a# z", "a");
+	expect_monitors("mon_host = \"a b\" ; z", "a b");
+	expect_monitors("mon_host = z\nmon_host = 'a'", "a");
+	expect_monitors("; mon_host = z\n#mon_host = z\nmon_host_override = z\nmon_host", "none");
+	expect_monitors("[global]\nmon_host = a\n[client.mirror]\nmon_host = z", "a");
+	expect_monitors("[ client ]\nmon_host = a\n[global]\nmon_host = z", "a");
+	expect_monitors("[client.admin]\nmon_host = a\n[client]\nmon_host = z", "a");
+	expect_monitors("[mon]\nmon_host = z", "none");
 }
 
 int main(int argc, char **argv)
@@ -325,7 +330,7 @@ int main(int argc, char **argv)
 	    cmocka_unit_test(windows_files_give_the_same_guest),
 	    cmocka_unit_test(bad_configurations_are_refused_with_the_cause),
 	    cmocka_unit_test(images_that_name_other_files_are_refused),
-	    cmocka_unit_test(ceph_conf_comments_name_no_monitor),
+	    cmocka_unit_test(ceph_conf_gives_the_monitors_of_the_admin),
 	};
 	folder = argc > 1 ? argv[1] : ".";
 	return cmocka_run_group_tests(tests, NULL, NULL);
