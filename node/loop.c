@@ -196,11 +196,12 @@ static void on_stop_limit(evutil_socket_t fd, short what, void *context)
 
 void body_stop(struct body *b)
 {
-	if (b->stop_asked || b->idle) {
+	bool at_once = b->stop_asked || b->idle;
+	b->stop_asked = true; /* also when idle, or a 'node moved' that ends now would reopen the daemon */
+	if (at_once) {
 		loop_end(b);
 		return;
 	}
-	b->stop_asked = true;
 	struct timeval limit = {STOP_PATIENCE_S, 0};
 	event_add(b->stop_limit, &limit);
 	body_step(b, &(struct input){.kind = INPUT_STOP});

@@ -1,6 +1,7 @@
 #include "node/cli/add/add_package.h"
 #include "node/cli/add/add_words.h"
 #include "node/cli/local/input_file.h"
+#include "node/cli/local/signal_cleanup.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -132,7 +133,12 @@ static int find_named(const char *name, struct package *out, struct error *error
 	if (sscanf(line, "%31s %63s %31s", state, version, architecture) != 3 || strcmp(state, "config-files") == 0)
 		return 0;
 	cached_name(name, version, architecture, path, sizeof path);
-	return access(path, R_OK) == 0 ? read_named(name, path, out, error) : rebuild(name, out, error);
+	if (access(path, R_OK) == 0)
+		return read_named(name, path, out, error);
+	signal_cleanup_hold(); /* until the temporary folder is removed */
+	int status = rebuild(name, out, error);
+	signal_cleanup_set(NULL);
+	return status;
 }
 
 int package_find(struct package *out, struct error *error)
